@@ -110,6 +110,24 @@ groups:
           description: "`muster why {{ $labels.service }}` has the cause. If it is gone for good, `muster retire` it."
           runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-has-a-service-no-instance-up'
 
+      - alert: MusterServiceFailedOver
+        expr: max by (job, namespace, service) (muster_service_failed_over and on (job, instance) muster_ready == 1) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Only the reserve is left in {{ $labels.service }}."
+          description: "Its own instances have failed. `muster why {{ $labels.service }}` has the cause."
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-does-a-service-live-on-its-reserve'
+
+      - alert: MusterServiceOnReserve
+        expr: max by (job, namespace, service) (muster_service_on_reserve and on (job, instance) muster_ready == 1) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The reserve gets calls for {{ $labels.service }}."
+          description: "See `muster why {{ $labels.service }}`. The calls return when enough of its own instances work."
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-does-a-service-live-on-its-reserve'
+
       - alert: MusterChecksTimeOut
         expr: max by (job, namespace, service) (muster_service_checks_time_out and on (job, instance) muster_ready == 1) > 0
         for: 15s

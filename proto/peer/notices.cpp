@@ -10,12 +10,13 @@
 namespace muster::peer {
 namespace {
 
-constexpr std::size_t notices_items = 4;  ///< without the instances that flap, and the refusals
+constexpr std::size_t notices_items = 4;  ///< without the instances that flap, the refusals and the outages
 constexpr std::size_t fault_items = 3;
 constexpr std::size_t retirement_items = 4;
 constexpr std::size_t empty_service_items = 3;
 constexpr std::size_t flapping_items = 8;
 constexpr std::size_t refusal_items = 7;
+constexpr std::size_t outage_items = 4;
 /// Small enough that sums cannot overflow.
 constexpr std::uint64_t notice_ms_max = std::uint64_t{1} << 53;
 
@@ -66,6 +67,27 @@ std::vector<RefusalNotice> read_refusal_notices(CborReader& in) {
   return out;
 }
 
+void write_outage_notices(CborWriter& out, std::span<const OutageNotice> outages) {
+  out.array(outages.size() * outage_items);
+  for (const OutageNotice& one : outages) {
+    out.bytes(one.service);
+    for (const std::int64_t age_ms : {one.age_ms, one.last_own_age_ms})
+      out.number(static_cast<std::uint64_t>(std::max<std::int64_t>(age_ms, 0)));
+    out.number(one.cause);
+  }
+}
+
+std::vector<OutageNotice> read_outage_notices(CborReader& in) {
+  std::vector<OutageNotice> out(in.flat_array("outages", outage_items, empty_services_max));
+  for (OutageNotice& one : out) {
+    one.service = read_notice_text(in, "name");
+    for (std::int64_t* age_ms : {&one.age_ms, &one.last_own_age_ms})
+      *age_ms = static_cast<std::int64_t>(in.number("age", notice_ms_max));
+    one.cause = static_cast<std::uint8_t>(in.number("cause", UINT8_MAX));
+  }
+  return out;
+}
+
 }  // namespace
 
 std::string encode_notices(const Notices& notices) {
@@ -73,7 +95,7 @@ std::string encode_notices(const Notices& notices) {
   const auto retirements = std::span(notices.retirements).first(std::min(notices.retirements.size(), retirements_max));
   std::string bytes;
   CborWriter out(bytes);
-  out.array(notices_items + 2);
+  out.array(notices_items + 3);
   out.number(notices_kind);
   out.array(faults.size() * fault_items);
   for (const Fault& fault : faults)
@@ -96,6 +118,7 @@ std::string encode_notices(const Notices& notices) {
   }
   write_flapping_notices(out, std::span(notices.flapping).first(std::min(notices.flapping.size(), flapping_max)));
   write_refusal_notices(out, std::span(notices.refusals).first(std::min(notices.refusals.size(), refusals_max)));
+  write_outage_notices(out, std::span(notices.outages).first(std::min(notices.outages.size(), empty_services_max)));
   return bytes;
 }
 
@@ -126,6 +149,7 @@ std::optional<Notices> decode_notices(std::string_view bytes) {
   }
   if (items > notices_items) out.flapping = read_flapping_notices(in);
   if (items > notices_items + 1) out.refusals = read_refusal_notices(in);
+  if (items > notices_items + 2) out.outages = read_outage_notices(in);
   return in.good() ? std::optional(std::move(out)) : std::nullopt;
 }
 

@@ -52,6 +52,16 @@ struct EmptyService {
   bool operator==(const EmptyService&) const = default;
 };
 
+/// A service that has lost its last own instance, but may have reserves. Nodes of 0.6.0 neither send nor read this.
+struct OutageNotice {
+  std::string service;
+  std::int64_t age_ms = 0;
+  std::int64_t last_own_age_ms = 0;  ///< since that instance has left
+  std::uint8_t cause = 0;            ///< a core::OutageCause
+
+  bool operator==(const OutageNotice&) const = default;
+};
+
 /// An instance that fails again and again. Nodes of 0.5.0 neither send nor read this.
 struct FlappingNotice {
   std::string service;
@@ -85,6 +95,7 @@ struct Notices {
   std::vector<EmptyService> empty_services = {};
   std::vector<FlappingNotice> flapping = {};
   std::vector<RefusalNotice> refusals = {};
+  std::vector<OutageNotice> outages = {};  ///< as many as empty services
 
   bool operator==(const Notices&) const = default;
 };

@@ -44,6 +44,7 @@ target_sources(muster_app PRIVATE
   events/events_document.cpp
   events/flapping.cpp
   events/notes.cpp
+  events/service_outages.cpp
   events/stored_events.cpp
   events/timeline.cpp
   events/told_events.cpp

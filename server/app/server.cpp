@@ -207,6 +207,7 @@ void Server::join_cluster() {
   cluster_->list().on_expected([this] { reconfigure_registry(); });
   cluster_->isolation().on_isolated([this](bool isolated) { apis_.set_isolated(isolated); });
   cluster_->isolation().inform(apis_.send_away());
+  cluster_->isolation().inform(events_.history());
   cluster_->watchers().on_watchers(
       [this](const model::Origin& from, peer::WatchersMessage message) { census_.receive(from, std::move(message)); });
   net_.set_upgrades(&cluster_->peers());
@@ -224,11 +225,11 @@ void Server::start_reporting() {
   damaged_data_.emplace(loop_, log_, registry_, cluster_->notices(), configuration_.settings.data_dir);
   // Their warnings are shown in this order.
   const NodeStatus::Reporters reporters{
-      &credentials_,   &secrets_,     &cluster_->settings(),  &parts_,
-      &checked_,       &store_,       &*damaged_data_,        &audit_report_,
-      snapshots,       &*data_wait_,  &configuration_watch_,  &cluster_->list().file(),
-      &memory_watch_,  &near_limits_, &configuration_report_, &attention_,
-      &refusal_report_};
+      &credentials_,    &secrets_,         &cluster_->settings(),  &parts_,
+      &checked_,        &store_,           &*damaged_data_,        &audit_report_,
+      snapshots,        &*data_wait_,      &configuration_watch_,  &cluster_->list().file(),
+      &memory_watch_,   &near_limits_,     &configuration_report_, &attention_,
+      &refusal_report_, &events_.history()};
   const ThisNode self{.origin = origin_,
                       .started_ms = started_ms_,
                       .started = started_,
@@ -417,7 +418,8 @@ api::Apis::Sources Server::api_sources() {
                           return retire_requests_->retire(kind, std::move(name), caller);
                         },
                     .recovery = recovery_actions(),
-                    .flapping_services = [this] { return attention_.flapping_services(); }},
+                    .flapping_services = [this] { return attention_.flapping_services(); },
+                    .disrupted_services = [this] { return events_.history().outages().services(); }},
       .operations = {.ready = [this] { return status_->ready(); },
                      .readyz_refusal = [this] { return status_->readyz_refusal(); },
                      .metrics = [this](const auto& done) { metrics_->send(done); }}};

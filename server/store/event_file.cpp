@@ -92,7 +92,7 @@ sqlite::Connection connect_to_events(const std::string& path) {
 
 EventContext read_event_context(const sqlite::Connection& connection) {
   EventContext out;
-  for (sqlite::Statement row(connection, "SELECT * FROM gaps WHERE reason BETWEEN 0 AND 4 ORDER BY rowid"); row.next();)
+  for (sqlite::Statement row(connection, "SELECT * FROM gaps WHERE reason BETWEEN 0 AND 5 ORDER BY rowid"); row.next();)
     out.gaps.push_back({row.number(0), row.number(1), static_cast<EventGap::Reason>(row.number(2)), count_in(row, 3)});
   for (sqlite::Statement row(connection, "SELECT * FROM nodes"); row.next();)
     out.addresses.emplace(count_in(row, 0), row.bytes(1));
@@ -165,6 +165,7 @@ EventFile::EventFile(std::string data_directory, std::uint64_t bytes_max, core::
 EventFile::~EventFile() = default;
 
 Problem EventFile::load(std::optional<Found>& found) {
+  is_unread_ = false;
   Problem problem = open(found);
   if (is_of_later_release_) {
     path_ = directory_ + "/events-format-" + std::to_string(event_file_format) + ".db";
@@ -325,7 +326,7 @@ Problem EventFile::read(const Range& range, const Visit& visit) {
 
 Problem EventFile::write(const EventBlocks& blocks, const EventMark& mark,
                          const std::shared_ptr<const EventContext>& context, const EventExpiry& expiry) {
-  if (is_unread_) return path_ + " could not be read at the start; repair or remove it, and restart the node";
+  if (is_unread_) return path_ + " has not been read yet";
   struct statvfs disk {};
   if (::statvfs(directory_.c_str(), &disk) != 0) return failure(directory_, "read", errno);
   const std::uint64_t size_before = size();

@@ -36,8 +36,9 @@ using EventBlocks = std::vector<std::shared_ptr<const EventBlock>>;
 
 /// A time of which the node has no record, or a step back of its clock.
 struct EventGap {
-  /// With `set_back`, the clock went from `from_ms` to the earlier `until_ms`. 0.5.0 ignores such rows.
-  enum class Reason : std::uint8_t { stopped, ended, not_stored, paused, set_back };
+  /// With `set_back`, the clock went from `from_ms` to the earlier `until_ms`. 0.5.0 ignores such rows. With
+  /// `isolated`, the node ran, but was cut off from the others. 0.6.0 ignores those.
+  enum class Reason : std::uint8_t { stopped, ended, not_stored, paused, set_back, isolated };
 
   core::WallMs from_ms = 0, until_ms = 0;
   Reason reason = Reason::stopped;
@@ -106,7 +107,7 @@ class EventFile {
   /// Call it first. `found` stays empty if there is no usable file, and may be set in spite of a problem.
   /// * A damaged file is repaired.
   /// * One of a later release stays as it is, and a file beside it is used.
-  /// * One that could not be read or repaired stays as it is, and all writes fail.
+  /// * One that could not be read or repaired stays as it is, and all writes fail until a further call has read it.
   Problem load(std::optional<Found>& found);
   /// Visits the blocks that end in the range.
   Problem read(const Range& range, const Visit& visit);
@@ -114,6 +115,7 @@ class EventFile {
   /// new, it is written at most once in five minutes.
   Problem write(const EventBlocks& blocks, const EventMark& mark, const std::shared_ptr<const EventContext>& context,
                 const EventExpiry& expiry = {});
+  bool is_unread() const { return is_unread_; }
   /// Whether a read or write has met damage since the last repair.
   bool is_damaged() const { return is_damaged_; }
   void note_damage() { is_damaged_ = true; }
@@ -138,7 +140,7 @@ class EventFile {
   std::string path_;
   const std::uint64_t bytes_max_;
   std::unique_ptr<Open> open_;
-  bool is_unread_ = false;  ///< the file may be sound, but the numbers of this run do not continue its own
+  bool is_unread_ = false;  ///< the file may be sound, and a write could destroy its events
   bool is_damaged_ = false;
   bool is_of_later_release_ = false;
   bool knows_mark_ = false;  ///< `written_` and `reach_` are those of the file

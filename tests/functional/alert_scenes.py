@@ -69,6 +69,12 @@ def of_services():
         for number in range(12):
             register(node, "orders", f"o{number}", address=f"10.{number}.0.1", lease={"interval_s": 1, "duration_s": 2})
         yield Scene(node, ["MusterInstancesPreserved", "No instance is UP and renews in orders, payments"])
+    with musterd.Daemon() as node:
+        for service in ("mail", "search"):
+            register(node, service, "standby", metadata={"muster-reserve": "true"})
+        fail_to_run(node, "mail", "m1")
+        yield Scene(node, ["MusterServiceFailedOver", "Only the reserve is left in mail",
+                           "MusterServiceOnReserve", "The reserve gets calls for search"])
 
 
 @contextlib.contextmanager

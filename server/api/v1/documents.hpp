@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -10,6 +11,7 @@
 #include "server/api/http/problem.hpp"
 #include "server/api/v1/event_query.hpp"
 #include "server/api/v1/watchers_query.hpp"
+#include "server/core/values/supply.hpp"
 
 namespace muster::api::v1 {
 
@@ -28,6 +30,30 @@ struct FlappingService {
 };
 /// Returns them ordered by name.
 using FlappingServices = std::function<std::vector<FlappingService>()>;
+
+/// None of a service's own instances works.
+struct Outage {
+  std::int64_t since_ms = 0;
+  core::OutageCause cause = core::OutageCause::starting;
+};
+
+/// A reserve that is not known to fail gets calls.
+struct Failover {
+  std::int64_t since_ms = 0;
+  std::string served_by;  ///< for people
+};
+
+/// A service that has an outage, or a reserve that is UP.
+struct DisruptedService {
+  std::string name;
+  std::optional<Outage> outage;
+  std::optional<Failover> failover;
+  bool has_reserve_up = false;
+
+  bool has_failed() const { return outage && core::is_failure(outage->cause); }
+};
+/// Returns them ordered by name.
+using DisruptedServices = std::function<std::vector<DisruptedService>()>;
 
 struct Retirement {
   std::string document;
@@ -64,6 +90,7 @@ struct Documents {
   Retire retire = {};
   RecoveryActions recovery = {};
   FlappingServices flapping_services = [] { return std::vector<FlappingService>(); };
+  DisruptedServices disrupted_services = [] { return std::vector<DisruptedService>(); };
 };
 
 }  // namespace muster::api::v1

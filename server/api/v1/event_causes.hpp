@@ -10,7 +10,7 @@
 
 namespace muster::api::v1 {
 
-enum class EventSubject : std::uint8_t { instance, preservation, node, unknown };
+enum class EventSubject : std::uint8_t { instance, preservation, node, service, unknown };
 
 struct EventCause {
   std::uint8_t number;  ///< stored in events.db, and equal to the row's index
@@ -42,6 +42,10 @@ inline constexpr auto event_causes = std::to_array<EventCause>({
     {18, "node_relayed", EventSubject::node},
     {19, "node_back", EventSubject::node},
     {20, "node_started", EventSubject::node},
+    {21, "outage_began", EventSubject::service},
+    {22, "outage_ended", EventSubject::service},
+    {23, "failover_began", EventSubject::service},
+    {24, "failover_ended", EventSubject::service},
 });
 static_assert(event_causes.size() <= 32, "EventQuery::causes has one bit for each");
 

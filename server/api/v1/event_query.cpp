@@ -11,9 +11,9 @@
 namespace muster::api::v1 {
 namespace {
 
-constexpr std::array<std::string_view, 15> event_parameters{"after",   "before",  "limit", "order", "service",
-                                                            "id",      "address", "host",  "by",    "cause",
-                                                            "changed", "kind",    "since", "until", "absent"};
+constexpr std::array<std::string_view, 16> event_parameters{"after",   "before", "limit",  "order",  "service", "id",
+                                                            "address", "host",   "by",     "cause",  "changed", "kind",
+                                                            "since",   "until",  "absent", "outages"};
 
 /// Returns the names of the first `count` values of an enum.
 std::vector<std::string_view> names_of_values(std::size_t count, std::string_view (*name_of)(std::uint8_t)) {
@@ -69,6 +69,7 @@ std::optional<Problem> read_event_parameter(const std::string& name, const std::
   if (name == "address") return read_network(value, out.address.emplace());
   if (name == "order") return read_either(name, value, "oldest", "newest", out.newest_first);
   if (name == "absent") return read_either(name, value, "false", "true", out.with_absent);
+  if (name == "outages") return read_either(name, value, "false", "true", out.with_outages);
   return unknown_parameter(name, event_parameters);
 }
 

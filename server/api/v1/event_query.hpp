@@ -31,6 +31,7 @@ struct EventQuery {
   std::size_t limit = 100;
   bool newest_first = false;
   bool with_absent = false;            ///< also the drains of instances that were not registered
+  bool with_outages = false;           ///< also their beginnings and ends, even if `causes` is empty
   std::optional<std::string> service;  ///< canonical
   std::optional<std::string> id;
   std::optional<model::IpNetwork> address;

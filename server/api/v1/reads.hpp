@@ -25,7 +25,7 @@ class Reads {
         background_(background),
         access_(access),
         lists_(registry, background, watches),
-        searches_(registry, background, documents.gone_services, documents.flapping_services),
+        searches_(registry, background, documents),
         documents_(std::move(documents)) {}
 
   void services(const ExchangePtr& exchange);

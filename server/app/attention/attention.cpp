@@ -1,6 +1,7 @@
 #include "server/app/attention/attention.hpp"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "proto/model/sorting.hpp"
@@ -17,9 +18,26 @@ std::vector<RunningVersion> running_versions(const core::ServiceViewPtr& service
   std::vector<RunningVersion> out;
   if (!service || service->segments.empty()) return out;
   for (const core::EntryPtr& entry : service->segments.front()->entries)  // a sample is enough
-    out.push_back({version_of(*entry), entry->times.registered_ms});
+    if (entry->standing.rank == core::Rank::own) out.push_back({version_of(*entry), entry->times.registered_ms});
   return out;
 }
+
+/// Tells whether a service has gone over to other versions. It reads each service once.
+class ReplacedVersions {
+ public:
+  explicit ReplacedVersions(const RegistryLoop& registry) : registry_(registry) {}
+
+  bool contains(const std::string& service, const std::string& version) {
+    if (version.empty()) return false;
+    const auto [running, is_new] = running_.try_emplace(service);
+    if (is_new) running->second = running_versions(registry_.service(service));
+    return !running->second.empty() && std::ranges::count(running->second, version, &RunningVersion::version) == 0;
+  }
+
+ private:
+  const RegistryLoop& registry_;
+  std::map<std::string, std::vector<RunningVersion>> running_;
+};
 
 }  // namespace
 
@@ -67,13 +85,21 @@ std::vector<FlappingInstance> Attention::flapping(const api::ServiceFilter& read
     if (readable.shows(service)) out.push_back({service, series});
   });
   order_by_urgency(out);
+  ReplacedVersions replaced(registry_);
   for (std::size_t at = 0; at < std::min(out.size(), peer::flapping_max); ++at) {
     FlappingInstance& one = out[at];
     const core::EntryPtr entry = registry_.core().instance({one.service, one.series.id}).entry;
     if (std::string version = entry ? version_of(*entry) : ""; version != one.series.version)
       one.current_version = std::move(version);
+    one.is_version_replaced = replaced.contains(one.service, one.series.version);
   }
   return out;
+}
+
+void Attention::mark_replaced_versions(std::vector<Loss>& losses) const {
+  ReplacedVersions replaced(registry_);
+  for (Loss& loss : losses)
+    loss.is_version_replaced = !loss.failure.empty() && replaced.contains(loss.service, loss.version);
 }
 
 std::vector<api::v1::FlappingService> Attention::flapping_services() const {

@@ -25,6 +25,8 @@ class Attention final : public parts::Reporter {
   std::vector<FlappingInstance> flapping(const api::ServiceFilter& readable) const;
   /// Ordered by name.
   std::vector<api::v1::FlappingService> flapping_services() const;
+  /// Sets Loss::is_version_replaced, so that nobody is advised to roll back what has been rolled back.
+  void mark_replaced_versions(std::vector<Loss>& losses) const;
   std::vector<DrainedHost> drains(const api::ServiceFilter& readable) const;
   std::vector<parts::Metric> metrics() const override;
 

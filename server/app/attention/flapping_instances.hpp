@@ -13,6 +13,7 @@ struct FlappingInstance {
   std::string service;
   FailureSeries series;
   std::string current_version = {};  ///< only if it runs another version now than the one that has failed
+  bool is_version_replaced = false;  ///< no instance of its service runs that one any more
 };
 
 /// The worst instance of each service comes first, so that one service cannot push the others out of a short list.

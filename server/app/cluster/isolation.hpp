@@ -20,12 +20,15 @@ class Isolation {
   void on_isolated(std::function<void(bool)> changed) { isolated_changed_ = std::move(changed); }
   /// Keeps `rule` informed of whether this node is cut off. It must outlive this object.
   void inform(core::SendAway& rule) { send_away_ = &rule; }
+  /// Keeps `history` informed too. It must outlive this object.
+  void inform(EventHistory& history) { history_ = &history; }
   /// Call it several times a second.
   void update(const net::PeersStatus& status);
   bool isolated() const { return isolated_; }
 
  private:
   void update_isolated();
+  void update_history();
   void update_send_away(const net::PeersStatus& status);
 
   const PeerList& list_;
@@ -34,6 +37,8 @@ class Isolation {
   bool isolated_ = false;
   std::function<void(bool)> isolated_changed_;
   core::SendAway* send_away_ = nullptr;
+  EventHistory* history_ = nullptr;
+  bool has_gap_ = false;              ///< in the history, for this isolation
   bool sending_away_logged_ = false;  ///< in this isolation
 };
 

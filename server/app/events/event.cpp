@@ -20,6 +20,10 @@ using EventTexts = std::array<std::string_view, 7>;
 constexpr std::uint8_t scope_of_supplement = 255;
 constexpr std::size_t event_text_bytes_max = 0xffff;
 
+// EventHead::changed has the aspects in its lowest bits. Earlier releases ignore the bits above them.
+constexpr unsigned finding_shift = 24;
+constexpr std::uint32_t aspects_mask = (1U << finding_shift) - 1, finding_mask = 0x7f, reserve_bit = 1U << 31;
+
 /// The stored form of an event. Its texts follow.
 struct EventHead {
   std::uint64_t number;
@@ -102,6 +106,7 @@ EventTexts texts_after(const EventHead& head, std::string_view bytes) {
 
 Finding Event::finding() const {
   if (reason.empty()) return Finding::none;
+  if (subject() == EventSubject::service) return noted_finding <= Finding::forgotten ? noted_finding : Finding::none;
   if (is(core::Cause::unreachable)) {
     const core::FailureKind kind = core::failure_kind(reason);
     if (kind == core::FailureKind::crash) return Finding::crashed;
@@ -128,7 +133,8 @@ void encode_event(const Event& event, char* out) {
                  .clock = event.clock,
                  .other_ms = event.other_ms.value_or(0),
                  .address = event.address.value_or(model::IpAddress{}).bytes,
-                 .changed = event.changed.bits(),
+                 .changed = event.changed.bits() | static_cast<std::uint32_t>(event.noted_finding) << finding_shift |
+                            (event.is_of_reserve ? reserve_bit : 0),
                  .cause = event.cause,
                  .scope = static_cast<std::uint8_t>(event.scope),
                  .old_status = status_byte(event.old_status),
@@ -151,7 +157,9 @@ Event decode_event(std::string_view bytes) {
               .clock = head.clock,
               .cause = head.cause,
               .scope = static_cast<core::ScopeKind>(head.scope),
-              .changed = api::v1::Choices(head.changed)};
+              .noted_finding = static_cast<Finding>(head.changed >> finding_shift & finding_mask),
+              .is_of_reserve = (head.changed & reserve_bit) != 0,
+              .changed = api::v1::Choices(head.changed & aspects_mask)};
   if (head.has_other_ms != 0) event.other_ms = head.other_ms;
   if (head.has_address != 0) event.address = model::IpAddress{head.address};
   if (head.old_status != 0) event.old_status = static_cast<core::Status>(head.old_status - 1);

@@ -15,10 +15,32 @@ namespace muster::app {
 using api::v1::cause_number;
 using api::v1::EventSubject;
 
-/// Refines the cause of an event. See docs/reference/events.md.
-enum class Finding : std::uint8_t { none, crashed, check_refused, no_response, cause_unknown, restarted, restored };
+/// Refines the cause of an event. See docs/reference/events.md. The numbers are stored, so add only at the end.
+enum class Finding : std::uint8_t {
+  none,
+  crashed,
+  check_refused,
+  no_response,
+  cause_unknown,
+  restarted,
+  restored,
+  // Of outages and failovers:
+  starting,
+  deregistered,
+  drained,
+  reported_down,
+  preserved,
+  evicted,
+  failed,
+  too_few,
+  no_own,
+  reserve_lost,
+  retired,
+  forgotten,
+};
 
-// events.db has no field for a finding, so Event::finding() reads it from the reason. These texts must not change.
+// Only the events of services store their finding. For the others, Event::finding() reads it from the reason. So these
+// texts must not change.
 inline constexpr std::string_view reason_of_restart = "it has restarted";
 inline constexpr std::string_view reason_of_restore = "it has started from a backup, which undid all later changes";
 
@@ -30,12 +52,15 @@ struct Event {
   std::uint64_t clock = 0;                       ///< see core::Change::clock
   std::uint8_t cause = 0;                        ///< see api::v1::event_causes
   core::ScopeKind scope = core::ScopeKind::all;  ///< unless the event is of an instance
-  /// The end of a drain that the event has set or altered, or since when a node was away. 0 if there is no such time.
+  /// The end of a drain that the event has set or altered, since when a node was away, or when an outage or a
+  /// failover began. 0 if there is no such time.
   std::optional<core::WallMs> other_ms = {};
   std::string_view name = {};  ///< of the service, of the scope of a preservation, or of a node
   std::string_view by = {}, reason = {};
+  Finding noted_finding = Finding::none;  ///< only if the event is of a service
 
-  // Only if the event is of an instance.
+  // Only if the event is of an instance. But `host_name` also says who serves the callers in a failover.
+  bool is_of_reserve = false;
   std::optional<core::Status> old_status = {}, new_status = {};
   std::optional<model::IpAddress> address = {};
   api::v1::Choices changed = {};
@@ -47,6 +72,7 @@ struct Event {
   EventSubject subject() const { return api::v1::event_cause(cause).subject; }
   bool is_preservation() const { return subject() == EventSubject::preservation; }
   bool is_of_node() const { return subject() == EventSubject::node; }
+  bool is_of_outage() const { return cause == cause_number("outage_began") || cause == cause_number("outage_ended"); }
   bool has_unknown_cause() const { return subject() == EventSubject::unknown; }
   bool is_of_instance() const { return has_unknown_cause() ? !id.empty() : subject() == EventSubject::instance; }
   bool is_drain_of_absent() const { return !new_status && (is(core::Cause::drained) || is(core::Cause::undrained)); }

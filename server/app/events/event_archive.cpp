@@ -32,6 +32,12 @@ std::optional<EventArchive::Earlier> EventArchive::load(core::WallMs started_ms)
   if (!loaded.found) {
     if (loaded.report.problem)
       timeline_.add_loss({started_ms - store::event_retention.count(), started_ms, GapReason::not_stored});
+    if (file_.is_unread()) {
+      last_ = number_above_earlier_runs(started_ms);
+      reach_.first = last_ + 1;
+      unread_ = Unread{started_ms, last_};
+      write_problem_ = loaded.report.problem;
+    }
     return std::nullopt;
   }
   const store::EventMark mark = loaded.found->mark;
@@ -40,6 +46,40 @@ std::optional<EventArchive::Earlier> EventArchive::load(core::WallMs started_ms)
   follow(loaded.report);
   last_ = mark.stopped ? mark.last : mark.last + numbers_lost_by_a_kill;
   return Earlier{std::move(loaded.latest), timeline_.note_start(mark, started_ms, last_)};
+}
+
+/// A repair that fails can take seconds each time, so a slow attempt is repeated seldom.
+void EventArchive::load_again() {
+  static constexpr int pause_factor = 100;
+  const core::Monotonic began = Clock::monotonic();
+  if (began < unread_->next_try) return;
+  writing_ = worker_.submit(
+      [this] {
+        return std::pair{file_.load(0), file_.is_unread()};
+      },
+      [this, began](const std::optional<std::pair<StoredEvents::Loaded, bool>>& result) {
+        writing_ = false;
+        unread_->next_try = began + (Clock::monotonic() - began) * pause_factor;
+        if (result && !result->second) on_loaded_again(result->first);
+      });
+}
+
+void EventArchive::on_loaded_again(const StoredEvents::Loaded& loaded) {
+  if (const auto& found = loaded.found) {
+    if (found->mark.last > unread_->last_before) {
+      write_problem_ = "the clock was wrong, so their numbers do not follow those in events.db; restart the node";
+      unread_->next_try = core::Monotonic::max();
+      return;
+    }
+    edit_context().addresses.insert(found->context.addresses.begin(), found->context.addresses.end());
+    Timeline earlier({Clock::monotonic(), unread_->started_ms});
+    earlier.resume(found->context.gaps, loaded.interruptions);
+    earlier.note_start(found->mark, unread_->started_ms, unread_->last_before);
+    timeline_.insert_earlier_runs(earlier.entries(), unread_->started_ms);
+    follow(loaded.report);
+  }
+  unread_.reset();
+  write();
 }
 
 void EventArchive::follow(const StoredEvents::Report& report) {
@@ -66,7 +106,7 @@ void EventArchive::set_address(std::uint64_t node, const std::string& address) {
 void EventArchive::add(std::uint64_t number, std::string_view event) {
   if (open_.bytes.size() + event.size() > store::event_block_bytes) {
     close_block();
-    if (!failing_ && waiting_bytes_ >= waiting_bytes_max_ / 8) write();
+    if (!write_problem_ && waiting_bytes_ >= waiting_bytes_max_ / 8) write();
   }
   if (open_.bytes.empty()) open_.span = {.first = number, .from_ms = Clock::wall_ms()};
   open_.span.last = last_ = number;
@@ -96,7 +136,7 @@ void EventArchive::note_time() {
 void EventArchive::write_if_due() {
   if (seconds_until_check_ > 0) --seconds_until_check_;
   const bool has_news = !open_.bytes.empty() || !waiting_.empty() || context_->gaps != timeline_.entries();
-  if (seconds_until_check_ == 0 || (!failing_ && has_news)) write();
+  if (seconds_until_check_ == 0 || (!write_problem_ && has_news)) write();
 }
 
 store::EventMark EventArchive::prepare_write() {
@@ -108,6 +148,8 @@ store::EventMark EventArchive::prepare_write() {
 
 void EventArchive::write() {
   if (writing_) return;
+  seconds_until_check_ = event_check_period_s;
+  if (unread_) return load_again();
   const store::EventMark mark = prepare_write();
   writing_ = worker_.submit([this, blocks = waiting_, mark, context = context_,
                              expiry = timeline_.expiry()] { return file_.write(blocks, mark, context, expiry); },
@@ -116,16 +158,16 @@ void EventArchive::write() {
                               on_written(last, report ? report->problem : store::Problem(job_failure_text));
                             });
   if (writing_) writing_until_ = last_;
-  seconds_until_check_ = event_check_period_s;
 }
 
 void EventArchive::on_written(std::uint64_t last, const store::Problem& problem) {
   writing_ = false;
   writing_until_ = 0;
-  if (problem && !failing_) log_->warn("new events are kept only in memory, until their file works: {}", *problem);
-  if (!problem && failing_) log_->info("events are stored again");
-  failing_ = problem.has_value();
-  if (failing_) return;
+  if (problem && !write_problem_)
+    log_->warn("new events are kept only in memory, until their file works: {}", *problem);
+  if (!problem && write_problem_) log_->info("events are stored again");
+  write_problem_ = problem;
+  if (problem) return;
   std::erase_if(waiting_, [last](const auto& block) { return block->span.last <= last; });
   waiting_bytes_ = 0;
   for (const auto& block : waiting_) waiting_bytes_ += block->bytes.size();
@@ -133,6 +175,7 @@ void EventArchive::on_written(std::uint64_t last, const store::Problem& problem)
 
 void EventArchive::finish() {
   worker_.stop();
+  if (unread_) return log_->warn("the events of this run are lost: {}", write_problem_.value_or(""));
   store::EventMark mark = prepare_write();
   mark.stopped = true;
   if (const store::Problem problem = file_.write(waiting_, mark, context_, timeline_.expiry()).problem)

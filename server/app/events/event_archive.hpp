@@ -51,6 +51,8 @@ class EventArchive {
 
   /// The greatest number that an event has, or that a lost one may have had.
   std::uint64_t last() const { return last_; }
+  /// Why new events are not stored, if they are not.
+  const store::Problem& write_problem() const { return write_problem_; }
   const store::EventReach& reach() const { return reach_; }
   const store::EventContext& context() const { return *context_; }
 
@@ -60,7 +62,16 @@ class EventArchive {
   void follow(const StoredEvents::Report& report);
   void close_block();
   void write();
+  void load_again();
+  void on_loaded_again(const StoredEvents::Loaded& loaded);
   void on_written(std::uint64_t last, const store::Problem& problem);
+
+  /// Of a run that could not read the file at its start.
+  struct Unread {
+    core::WallMs started_ms = 0;
+    std::uint64_t last_before = 0;  ///< its numbers follow this one
+    core::Monotonic next_try{0};
+  };
 
   Log& log_;
   Timeline& timeline_;
@@ -72,7 +83,9 @@ class EventArchive {
   store::EventBlocks waiting_;  ///< until they are written
   std::size_t waiting_bytes_ = 0, waiting_bytes_max_ = 0;
   std::uint64_t writing_until_ = 0;  ///< the last number of the write that is under way; 0 without one
-  bool writing_ = false, failing_ = false, unreadable_ = false;
+  store::Problem write_problem_;
+  std::optional<Unread> unread_;
+  bool writing_ = false, unreadable_ = false;
   unsigned seconds_until_check_ = 0;
   Background worker_;  ///< last, so that it ends before the file is closed
 };

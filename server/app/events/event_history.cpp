@@ -10,6 +10,8 @@
 
 #include "server/app/events/event_archive.hpp"
 #include "server/app/process/clock.hpp"
+#include "server/app/process/file_reports.hpp"
+#include "server/core/values/copies.hpp"
 #include "server/store/restore.hpp"
 
 namespace muster::app {
@@ -40,6 +42,10 @@ std::unique_ptr<EventArchive> archive_for(boost::asio::io_context& loop, Log& lo
 
 EventHistory::EventHistory(boost::asio::io_context& loop, Log& log, std::size_t events_max, HistorySettings settings)
     : settings_(std::move(settings)),
+      outages_([this](Event& event) {
+        event.node = settings_.self.node;
+        record(event, ToldEvents::Source::own_write);
+      }),
       ring_(events_max, settings_.started_ms),
       timeline_(Clock::now()),
       archive_(archive_for(loop, log, settings_, timeline_)),
@@ -67,7 +73,11 @@ EventHistory::~EventHistory() = default;
 
 void EventHistory::resume() {
   auto earlier = archive_->load(settings_.started_ms);
-  if (!earlier) return;
+  if (!earlier) {
+    last_ = last_of_earlier_runs_ = archive_->last();
+    ring_.begin_at({last_ + 1, settings_.started_ms}, last_ == 0 ? 0 : settings_.started_ms);
+    return;
+  }
   ring_.begin_at(earlier->reach, earlier->latest_older_ms);
   ring_.note_set_back(timeline_.last_before_set_back());
   told_.begin({.older_clocks = std::move(earlier->older_clocks),
@@ -80,6 +90,7 @@ void EventHistory::resume() {
       told_.remember(event);
       maker_.remember(event);
       flapping_.observe(event);
+      outages_.remember(event);
     }
   }
   last_ = last_of_earlier_runs_ = archive_->last();
@@ -101,6 +112,10 @@ void EventHistory::resize(std::size_t events_max) {
 void EventHistory::add(const core::Change& change) {
   // The nodes have now recorded a failure for which this one has hidden the instance already.
   if (change.cause == core::Cause::unreachable && change.earlier && change.earlier->presumed_dead()) return;
+  // There may be thousands of copies, and ServiceOutages makes one event for all of them.
+  const bool switches_reserve = change.circumstance == core::Circumstance::reserve_needed ||
+                                change.circumstance == core::Circumstance::reserve_idle;
+  if (switches_reserve && core::is_id_of_copy(change.entry->id)) return;
   using Source = ToldEvents::Source;
   const bool is_own = change.node == settings_.self.node && change.boot == settings_.self.boot;
   Event event = maker_.of(change);
@@ -161,6 +176,16 @@ void EventHistory::note_time() {
   else
     timeline_.advance(Clock::now(), last_);
   ring_.note_set_back(timeline_.last_before_set_back());
+}
+
+std::vector<parts::Metric> EventHistory::metrics() const {
+  if (!archive_) return {};
+  return {file_error_metric("events", archive_->write_problem().has_value())};
+}
+
+std::vector<peer::Fault> EventHistory::faults() const {
+  if (!archive_ || !archive_->write_problem()) return {};
+  return {unusable_file_fault("events", "it stores no events, because " + *archive_->write_problem())};
 }
 
 void EventHistory::finish() {

@@ -16,9 +16,11 @@
 #include "server/app/events/event_ring.hpp"
 #include "server/app/events/events_document.hpp"
 #include "server/app/events/flapping.hpp"
+#include "server/app/events/service_outages.hpp"
 #include "server/app/events/timeline.hpp"
 #include "server/app/events/told_events.hpp"
 #include "server/app/process/log.hpp"
+#include "server/parts/interface/reporter.hpp"
 
 namespace muster::app {
 
@@ -37,23 +39,32 @@ struct HistorySettings {
 
 /// Numbers the events of the registry, keeps them, and answers GET /v1/events. The latest are in memory, also those of
 /// earlier runs, so only a query that reaches further back reads the file. Call every member on the registry loop.
-class EventHistory {
+class EventHistory final : public parts::Reporter {
  public:
   /// Reads the latest stored events.
   EventHistory(boost::asio::io_context& loop, Log& log, std::size_t events_max, HistorySettings settings);
-  ~EventHistory();
+  ~EventHistory() override;
   EventHistory(const EventHistory&) = delete;
   EventHistory& operator=(const EventHistory&) = delete;
 
   void add(const core::Change& change);
   void add(const core::PreservationChange& change, core::WallMs at_ms);
   void add(const core::NodeChange& change, core::WallMs at_ms);
+  /// A node that is cut off misses what happens at the others, so that time becomes a gap.
+  void begin_isolation(core::WallMs since_ms) { timeline_.begin_isolation(since_ms); }
+  void end_isolation(core::WallMs at_ms) { timeline_.end_isolation(at_ms); }
 
   /// Sets how many events are kept in memory. About as much memory again is for those that wait for the disk.
   void resize(std::size_t events_max);
   std::size_t size() const { return ring_.size(); }
   std::vector<Loss> losses(core::WallMs since_ms) const { return ring_.losses(since_ms); }
   Flapping& flapping() { return flapping_; }
+  ServiceOutages& outages() { return outages_; }
+  const ServiceOutages& outages() const { return outages_; }
+
+  // These say whether the file can be used.
+  std::vector<parts::Metric> metrics() const override;
+  std::vector<peer::Fault> faults() const override;
 
   /// For a registry that has lost its data. muster-sync then asks only for removals, and deletes the copies of those
   /// instances. But one that left in an earlier run may have returned since, and be missing only for the moment.
@@ -76,6 +87,7 @@ class EventHistory {
 
   const HistorySettings settings_;
   Flapping flapping_;
+  ServiceOutages outages_;
   EventMaker maker_;
   ToldEvents told_;
   EventRing ring_;

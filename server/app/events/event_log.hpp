@@ -36,6 +36,7 @@ class EventLog {
   const std::array<std::uint64_t, cause_count>& counts() const { return counts_; }
 
   EventHistory& history() { return events_; }
+  const EventHistory& history() const { return events_; }
   const EmptyServices& empty_services() const { return empty_services_; }
   EmptyServices& empty_services() { return empty_services_; }
   void set_events_max(std::size_t events_max) { events_.resize(events_max); }

@@ -95,6 +95,7 @@ Event EventMaker::of(const core::Change& change) {
       .cause = event_cause_of(change),
       .name = *change.entry->service,
       .reason = reason_behind(change),
+      .is_of_reserve = core::is_reserve(change),
       .old_status = change.old_status,
       .new_status = change.new_status,
       .address = model::parse_ip_address(details.address),

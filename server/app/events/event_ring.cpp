@@ -88,6 +88,7 @@ std::vector<Loss> EventRing::losses(core::WallMs since_ms) const {
   for (std::size_t index = slots_.size() - std::min(slots_.size(), read_max); index < slots_.size(); ++index) {
     if (slots_[index].at_ms < since_ms - loss_memory.count()) continue;  // a crash comes before its eviction
     const Event event = decode_event(slots_[index].bytes);
+    if (event.is_of_reserve) continue;
     const Finding finding = event.finding();
     // Only a host that runs can refuse a connection.
     if (finding == Finding::crashed || finding == Finding::check_refused) crashed.emplace(event.name, event.id);
@@ -113,7 +114,7 @@ std::vector<Loss> EventRing::losses(core::WallMs since_ms) const {
       out.push_back({std::string(service), std::string(event.id), event.address ? model::to_string(*event.address) : "",
                      std::string(event.host_name),
                      std::string(event.is(core::Cause::cancelled) ? core::remark_of_author(event.by) : crash),
-                     event.at_ms});
+                     event.at_ms, std::string(event.version)});
     }
   }
   return out;

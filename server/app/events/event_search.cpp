@@ -58,6 +58,7 @@ bool EventSearch::passes(const Event& event) const {
   if ((query.since_ms && event.at_ms < *query.since_ms) || (query.until_ms && event.at_ms >= *query.until_ms))
     return false;
   if (event.is_drain_of_absent() && !query.with_absent) return false;  // readers may rely on the `id` of a drain
+  if (event.is_of_outage() && !query.with_outages && query.causes.empty()) return false;
   if (query.by && !core::is_author_named(core::author_as_written(event.by), *query.by)) return false;
   // A filter by service includes the preservations of that service, but no wider ones.
   const bool is_of_service = event.is_of_instance() || event.scope == core::ScopeKind::service;

@@ -10,8 +10,11 @@
 namespace muster::app {
 namespace {
 
-constexpr std::array<std::string_view, 7> finding_names{
-    "", "crashed", "check_refused", "no_response", "cause_unknown", "restarted", "restored"};
+constexpr auto finding_names =
+    std::to_array<std::string_view>({"", "crashed", "check_refused", "no_response", "cause_unknown", "restarted",
+                                     "restored", "starting", "deregistered", "drained", "reported_down", "preserved",
+                                     "evicted", "failed", "too_few", "no_own", "reserve_lost", "retired", "forgotten"});
+static_assert(finding_names.size() == static_cast<std::size_t>(Finding::forgotten) + 1);
 
 void write_instance_details(v1::JsonWriter& out, const Event& event) {
   if (event.other_ms && !event.has_unknown_cause())
@@ -28,6 +31,7 @@ void write_instance_details(v1::JsonWriter& out, const Event& event) {
   if (event.changed.has(api::v1::Aspect::weight))
     out.text_or_null("old_weight", event.old_weight).text_or_null("new_weight", event.new_weight);
   if (event.has_unknown_cause()) return;  // a later release may use these texts differently
+  if (event.is_of_reserve) out.boolean("reserve", true);
   if (!event.version.empty()) out.text("version", event.version);
   if (!event.previous_version.empty()) out.text("previous_version", event.previous_version);
 }
@@ -49,6 +53,8 @@ void write_event(v1::JsonWriter& out, const Event& event, const AddressOfNode& a
   out.text_or_null("by", core::author_as_written(event.by)).text_or_null("node_address", node);
   if (event.is_of_instance()) write_instance_details(out, event);
   if (event.is_of_node()) out.time_or_null("away_since", event.other_ms.value_or(0));
+  if (event.subject() == EventSubject::service && event.other_ms) out.time("began_at", *event.other_ms);
+  if (event.cause == cause_number("failover_began")) out.text("served_by", event.host_name);
   if (const Finding finding = event.finding(); finding != Finding::none)
     out.text("finding", finding_names.at(static_cast<std::size_t>(finding)));
   if (const auto remark = core::remark_of_author(event.by); !remark.empty() && event.is(core::Cause::cancelled))
@@ -58,7 +64,7 @@ void write_event(v1::JsonWriter& out, const Event& event, const AddressOfNode& a
 }
 
 void write_gaps(v1::JsonWriter& out, const EventCoverage& coverage, const api::v1::EventQuery& query) {
-  constexpr std::array<std::string_view, 4> reasons{"stopped", "ended", "not_stored", "paused"};
+  constexpr std::array<std::string_view, 6> reasons{"stopped", "ended", "not_stored", "paused", "", "isolated"};
   out.key("gaps").open_array();
   for (const store::EventGap& gap : coverage.gaps) {
     if (gap.until_ms < std::max(query.since_ms.value_or(0), coverage.reach.since_ms)) continue;

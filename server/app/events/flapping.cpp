@@ -38,6 +38,7 @@ std::optional<Flapping::Condition> Flapping::failure_in(const Event& event) {
 }
 
 void Flapping::observe(const Event& event) {
+  if (event.is_of_reserve) return;
   if (event.old_status) {
     if (event.old_status == event.new_status && event.reason.empty()) return;  // as most changes
     if (const auto failure = failure_in(event)) return count(event, *failure);

@@ -23,7 +23,8 @@ struct NoteGroup {
   std::vector<std::string> names;
   std::string about;  ///< the name of the host, or the latest failure
   core::WallMs at_ms = 0;
-  std::string only_service;  ///< of a host's instances; empty if they have several
+  std::string only_service;          ///< of a host's instances; empty if they have several
+  bool is_version_replaced = false;  ///< that of the latest failure
 };
 using NoteGroups = std::map<std::string, NoteGroup>;
 
@@ -46,7 +47,8 @@ Note note_of_evictions(const std::string& address, const NoteGroup& group) {
 
 Note note_of_failures(const std::string& service, const NoteGroup& group) {
   return {instances_in(group) + " of " + model::name_with_slashes(service) + " failed",
-          some_names(group.names) + " (" + group.about + ")", after_deployment};
+          some_names(group.names) + " (" + group.about + ")",
+          group.is_version_replaced ? "The version that failed has been replaced." : after_deployment};
 }
 
 Note note_of_slow_starts(const std::string& service, const NoteGroup& group) {
@@ -82,7 +84,10 @@ void write_notes(v1::JsonWriter& out, const NoteFacts& facts, core::WallMs now_m
     NoteGroup& group = has_failed ? failed[loss.service] : evicted[host];
     if (!has_failed) group.only_service = group.names.empty() || group.only_service == loss.service ? loss.service : "";
     group.names.push_back(has_failed ? loss.id : model::name_with_slashes(loss.service) + " " + loss.id);
-    if (has_failed && loss.at_ms >= group.at_ms) group.about = loss.failure;
+    if (has_failed && loss.at_ms >= group.at_ms) {
+      group.about = loss.failure;
+      group.is_version_replaced = loss.is_version_replaced;
+    }
     if (!has_failed && !loss.host_name.empty() && loss.host_name != host) group.about = loss.host_name;
     group.at_ms = std::max(group.at_ms, loss.at_ms);
   }

@@ -21,6 +21,8 @@ struct Loss {
   std::string host_name;
   std::string failure;  ///< how its program has ended; empty if only its heartbeats have stopped
   core::WallMs at_ms = 0;
+  std::string version = {};
+  bool is_version_replaced = false;  ///< no instance of its service runs that version any more
 };
 
 struct Starting {

@@ -97,13 +97,14 @@ StoredEvents::Loaded StoredEvents::load(std::size_t latest_bytes) {
   return out;
 }
 
-/// Events are lost wherever the numbers have a hole that no kill explains.
+/// Events are lost wherever the numbers have a hole that neither a kill nor number_above_earlier_runs() explains.
 store::Problem StoredEvents::index_file(std::vector<store::EventGap>& lost, const Visit& visit) {
   index_ = {};
   lost.clear();
   store::EventSpan before{.last = file_.reach().first - 1, .until_ms = file_.reach().since_ms};
   const auto note_hole_before = [&](std::uint64_t number, core::WallMs at_ms) {
-    if (number > before.last && (number - 1 - before.last) % numbers_lost_by_a_kill != 0)
+    if (number > before.last && (number - 1 - before.last) % numbers_lost_by_a_kill != 0 &&
+        (number - 1) % numbers_lost_by_a_kill != 0)
       lost.push_back({std::min(before.until_ms, at_ms), std::max(before.until_ms, at_ms),
                       store::EventGap::Reason::not_stored, number - 1});
   };

@@ -21,6 +21,12 @@ namespace muster::app {
 /// Readers may have seen events that a kill has lost. The numbers jump by this, so that none is given twice.
 inline constexpr std::uint64_t numbers_lost_by_a_kill = 1'000'000;
 
+/// A node that cannot read its file does not know the last number in it. Its events follow this number instead, which
+/// is greater than those of earlier runs unless the clock was wrong.
+inline std::uint64_t number_above_earlier_runs(core::WallMs started_ms) {
+  return static_cast<std::uint64_t>(started_ms) / 1000 * numbers_lost_by_a_kill;
+}
+
 /// The file of events with its index. It repairs the file when it meets damage. All calls wait for the disk. Use it
 /// from one thread at a time.
 class StoredEvents {
@@ -51,6 +57,8 @@ class StoredEvents {
 
   /// Call it first. It reads the whole file, and keeps about `latest_bytes` of it.
   Loaded load(std::size_t latest_bytes);
+  /// Whether load() could not read the file. It may then be called again.
+  bool is_unread() const { return file_.is_unread(); }
   /// See store::EventFile::write().
   Report write(const store::EventBlocks& blocks, const store::EventMark& mark,
                const std::shared_ptr<const store::EventContext>& context, const store::EventExpiry& expiry);

@@ -18,6 +18,9 @@ constexpr core::WallMs timeline_tick_max_ms = 5'000;
 /// The two clocks are not read at quite the same moment.
 constexpr core::WallMs set_back_min_ms = 1'000;
 
+/// The end of an isolation that still lasts.
+constexpr core::WallMs open_end_ms = std::numeric_limits<core::WallMs>::max();
+
 bool is_set_back(const EventGap& gap) {
   return gap.reason == EventGap::Reason::set_back;
 }
@@ -26,11 +29,15 @@ bool is_loss(const EventGap& gap) {
   return gap.reason == EventGap::Reason::not_stored;
 }
 
-/// Removes the time from `from_ms` until `until_ms` from the gaps, except from losses.
+bool is_interruption(const EventGap& gap) {
+  return !is_loss(gap) && gap.reason != EventGap::Reason::isolated;
+}
+
+/// Removes the time from `from_ms` until `until_ms` from the interruptions.
 void remove_recorded_time(std::vector<EventGap>& gaps, core::WallMs from_ms, core::WallMs until_ms) {
   std::vector<EventGap> rest;
   for (const EventGap& gap : gaps) {
-    if (is_loss(gap) || until_ms <= from_ms || gap.until_ms <= from_ms || gap.from_ms >= until_ms) {
+    if (!is_interruption(gap) || until_ms <= from_ms || gap.until_ms <= from_ms || gap.from_ms >= until_ms) {
       rest.push_back(gap);
       continue;
     }
@@ -49,7 +56,7 @@ void Timeline::resume(std::vector<EventGap> entries, const std::vector<EventGap>
 
 void Timeline::restore(const EventGap& gap) {
   const auto explains = [&](const EventGap& known) {
-    if (is_set_back(known) != is_set_back(gap)) return false;
+    if (is_set_back(known) != is_set_back(gap) || known.reason == EventGap::Reason::isolated) return false;
     return is_set_back(gap) ? known.last >= gap.last && known.until_ms <= gap.until_ms + set_back_min_ms
                             : known.from_ms <= gap.from_ms && known.until_ms >= gap.until_ms;
   };
@@ -68,6 +75,7 @@ void Timeline::restore(const EventGap& gap) {
 }
 
 EventGap Timeline::note_start(const store::EventMark& mark, core::WallMs started_ms, std::uint64_t last) {
+  end_isolation(mark.at_ms);
   if (mark.at_ms > started_ms) add({mark.at_ms, started_ms, EventGap::Reason::set_back, last});
   const EventGap gap{std::min(mark.at_ms, started_ms), started_ms,
                      mark.stopped ? EventGap::Reason::stopped : EventGap::Reason::ended, mark.stopped ? 0 : last};
@@ -87,6 +95,22 @@ bool Timeline::advance(core::Now now, std::uint64_t last) {
   if (passed_ms > ran_ms - set_back_min_ms) return false;
   add({from_ms, until_ms, EventGap::Reason::set_back, last});
   return true;
+}
+
+void Timeline::insert_earlier_runs(const std::vector<EventGap>& entries, core::WallMs started_ms) {
+  std::erase_if(entries_,
+                [&](const EventGap& one) { return is_loss(one) && one.last == 0 && one.until_ms == started_ms; });
+  const std::vector<EventGap> of_this_run = std::exchange(entries_, entries);
+  for (const EventGap& gap : of_this_run) add(gap);
+}
+
+void Timeline::begin_isolation(core::WallMs since_ms) {
+  add({since_ms, open_end_ms, EventGap::Reason::isolated});
+}
+
+void Timeline::end_isolation(core::WallMs at_ms) {
+  for (EventGap& gap : entries_)
+    if (gap.until_ms == open_end_ms) gap.until_ms = std::max(gap.from_ms, at_ms);
 }
 
 void Timeline::add_loss(const EventGap& gap) {
@@ -117,7 +141,7 @@ void Timeline::keep_limits() {
   if (older == entries_.end()) return;
   EventGap& newer = *std::next(older);
   newer = {std::min(older->from_ms, newer.from_ms), std::max(older->until_ms, newer.until_ms),
-           is_loss(newer) ? older->reason : newer.reason, std::max(older->last, newer.last)};
+           is_interruption(newer) ? newer.reason : older->reason, std::max(older->last, newer.last)};
   entries_.erase(older);
 }
 
@@ -147,7 +171,7 @@ std::vector<EventGap> Timeline::gaps(const store::EventReach& reach) const {
   if (std::any_of(first, entries_.end(), is_set_back)) {  // otherwise no time has passed twice
     core::WallMs from_ms = reach.since_ms, floor_ms = reach.since_ms;
     for (auto entry = first; entry != entries_.end(); ++entry) {
-      if (is_loss(*entry)) continue;
+      if (!is_interruption(*entry)) continue;
       remove_recorded_time(out, from_ms, entry->from_ms);
       if (is_set_back(*entry)) floor_ms = 0;
       from_ms = std::max(floor_ms, entry->until_ms);
@@ -173,7 +197,7 @@ store::EventExpiry Timeline::expiry() const {
   core::WallMs left_ms = store::event_retention.count(), until_ms = now_.wall_ms;
   auto entry = entries_.rbegin();
   for (; entry != entries_.rend(); ++entry) {
-    if (is_loss(*entry)) continue;
+    if (!is_interruption(*entry)) continue;
     const core::WallMs ran_ms = std::max<core::WallMs>(until_ms - entry->until_ms, 0);
     if (ran_ms >= left_ms) break;
     left_ms -= ran_ms;

@@ -13,8 +13,8 @@ namespace muster::app {
 ///
 /// It is a log of interruptions: stops, pauses, and steps of the clock. Each has the last time before it and the first
 /// after it, and between two of them the node ran and its clock went evenly. No time is ever corrected, since nobody
-/// knows which side of a step was right. What readers are told is derived from the log. Losses of events are kept in
-/// the same list.
+/// knows which side of a step was right. What readers are told is derived from the log. Losses of events and times
+/// of isolation are kept in the same list.
 class Timeline {
  public:
   explicit Timeline(core::Now now) : now_(now) {}
@@ -22,10 +22,14 @@ class Timeline {
   /// Takes over the entries of earlier runs. `interruptions` are those that the stored events show. They replace
   /// entries that were damaged, or that 0.5.0 did not write.
   void resume(std::vector<store::EventGap> entries, const std::vector<store::EventGap>& interruptions);
+  /// For a run that has read the file late. The entries replace the loss of all that was before its start.
+  void insert_earlier_runs(const std::vector<store::EventGap>& entries, core::WallMs started_ms);
   /// Adds the time since the earlier run, and returns it. The numbers of this run begin after `last`.
   store::EventGap note_start(const store::EventMark& mark, core::WallMs started_ms, std::uint64_t last);
   /// Call it at least once per second. `last` is the number of the latest event. Returns whether the clock went back.
   bool advance(core::Now now, std::uint64_t last);
+  void begin_isolation(core::WallMs since_ms);
+  void end_isolation(core::WallMs at_ms);
   /// Does nothing if a loss that ends with the same number is known.
   void add_loss(const store::EventGap& gap);
   /// Joins the loss of adjacent blocks.

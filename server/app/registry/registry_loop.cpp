@@ -215,6 +215,7 @@ void RegistryLoop::pass_on(std::vector<core::Change>& changes) {
   for (const core::Change& change : changes) events_.add(change);
   std::erase_if(changes, [](const core::Change& change) { return change.is_unseen(); });
   if (changes.empty()) return;
+  events_.history().outages().follow(node_, changes);
   if (!refusals_.empty())
     for (const core::Change& change : changes) refusals_.follow(change);
   if (audit_)

@@ -33,7 +33,7 @@ std::vector<Starting> starting_instances(const RegistryLoop& registry, const cor
         for (const core::EntryPtr& each : segment->entries) {
           if (++read > read_max) return out;
           const core::Entry& entry = *each;
-          if (entry.visible == core::Status::starting)
+          if (entry.visible == core::Status::starting && entry.standing.rank == core::Rank::own)
             out.push_back({*entry.service, entry.id, core::reported_since(entry.record)});
         }
       }
@@ -55,6 +55,7 @@ void keep_readable(AlertFacts& facts, const core::Node& node, const api::Service
   for (auto* names :
        {&facts.services_only_preserved, &facts.services_empty, &checks_time_out, &mostly_silent, &address_taken})
     std::erase_if(*names, [&](const std::string& name) { return !readable.shows(name); });
+  std::erase_if(facts.disrupted, [&](const api::v1::DisruptedService& one) { return !readable.shows(one.name); });
   std::erase_if(suspected, [&](const core::SuspectedInstance& one) { return !readable.shows(one.key.service); });
   for (core::SuspectedInstance& one : suspected)
     if (!readable.shows(one.successor.service)) one.successor = {};
@@ -136,6 +137,9 @@ OwnFacts Alerts::own_facts() const {
 void Alerts::review(bool retirements_changed) {
   const ClusterFacts facts = status_.cluster_facts(/*with_retired=*/true);
   retirements_.forget_old(facts.now_ms);
+  events_.history().outages().review(registry_.core(), facts.now_ms, [this](const auto& service, core::WallMs seen_ms) {
+    return retirements_.covers(peer::RetiredKind::service, service, seen_ms);
+  });
   RefusedRegistrations& refusals = registry_.refusals();
   refusals.forget_old(Clock::monotonic());
   for (const core::PeerView& peer : facts.peers)
@@ -157,6 +161,7 @@ peer::Notices Alerts::own_notices() const {
   peer::Notices out{faults_, retirements_.list(now_ms)};
   for (api::v1::GoneService& service : status_.gone_services())
     out.empty_services.push_back({std::move(service.name), now_ms - service.since_ms, service.cancelled});
+  out.outages = events_.history().outages().notices(registry_.core(), now_ms);
   out.flapping = attention_.notices();
   out.refusals = registry_.refusals().list(Clock::monotonic());
   return out;
@@ -167,6 +172,9 @@ void Alerts::take_notices(const peer::Notices& notices) {
   const core::WallMs now_ms = Clock::wall_ms();
   for (const peer::EmptyService& service : notices.empty_services)
     events_.empty_services().adopt({service.name, now_ms - service.age_ms, service.cancelled});
+  for (const peer::OutageNotice& outage : notices.outages)
+    if (!retirements_.covers(peer::RetiredKind::service, outage.service, now_ms - outage.last_own_age_ms))
+      events_.history().outages().adopt(registry_.core(), outage, now_ms);
   attention_.adopt(notices.flapping);
   if (retirements_.merge(notices.retirements, now_ms))
     boost::asio::post(review_timer_.get_executor(), [this] { review(/*retirements_changed=*/true); });
@@ -207,12 +215,14 @@ std::string Alerts::document(const api::ServiceFilter& readable) {
       if (service.size > 0 && service.counts[static_cast<std::size_t>(core::Status::up)] == 0)
         facts.services_down.push_back(*service.name);
   facts.services_only_preserved = only_preserved_services(registry_.core());
+  facts.disrupted = events_.history().outages().services();
   facts.troubled = registry_.core().troubled_services();
   for (api::v1::GoneService& service : status_.gone_services()) facts.services_empty.push_back(std::move(service.name));
   facts.notes.losses = events_.history().losses(facts.cluster.now_ms - loss_memory.count());
   std::erase_if(facts.notes.losses, [this](const Loss& loss) {
     return retirements_.covers(peer::RetiredKind::service, loss.service, loss.at_ms);
   });
+  attention_.mark_replaced_versions(facts.notes.losses);
   facts.notes.starting = starting_instances(registry_, *services);
   facts.flapping = attention_.flapping(readable);
   facts.drains = attention_.drains(readable);

@@ -4,6 +4,7 @@
 #include <array>
 #include <cctype>
 #include <set>
+#include <span>
 #include <string_view>
 
 #include "config/printable.hpp"
@@ -24,6 +25,7 @@ struct AlertRule {
 };
 
 constexpr std::string_view about_nodes = "why-is-a-node-not-ready-or-not-linked";
+constexpr std::string_view about_reserves = "why-does-a-service-live-on-its-reserve";
 
 /// In the order in which they are shown: causes come before their effects.
 constexpr auto alert_rules = std::to_array<AlertRule>({
@@ -64,6 +66,11 @@ constexpr auto alert_rules = std::to_array<AlertRule>({
     {"MusterServiceDown", true, "why-has-a-service-no-instance-up",
      "`muster why NAME` has the cause. After a failed deployment, roll it back. If the service is gone for good, "
      "run `muster retire NAME`."},
+    {"MusterServiceFailedOver", true, about_reserves,
+     "`muster why NAME` has the cause. If the service is to run only elsewhere from now on, deregister its own "
+     "instances, and run `muster retire NAME`."},
+    {"MusterServiceOnReserve", false, about_reserves,
+     "See `muster why NAME`. The calls return when enough of its own instances work."},
     {"MusterInstancesPreserved", false, "why-is-a-dead-instance-still-listed",
      "If they are dead, see `muster preservation list`, and release them."},
     {"MusterInstanceFlapping", false, "why-is-an-instance-flapping",
@@ -223,6 +230,16 @@ void add_flapping_alert(const std::vector<FlappingInstance>& flapping, std::vect
                                flapping.size() == 1 ? "An instance is flapping in " : "Instances are flapping in ",
                                services));
   out.back().detail = some_names(texts, 3);
+  if (std::ranges::all_of(flapping, &FlappingInstance::is_version_replaced))
+    out.back().advice = "The version that failed has been replaced. This alert ends 15 minutes after the last failure.";
+}
+
+void add_reserve_alerts(const std::vector<api::v1::DisruptedService>& disrupted, std::vector<Alert>& out) {
+  std::vector<std::string> failed, others;
+  for (const api::v1::DisruptedService& service : disrupted)
+    if (service.has_reserve_up) (service.has_failed() ? failed : others).push_back(service.name);
+  if (!failed.empty()) out.push_back(about_services("MusterServiceFailedOver", "Only the reserve is left in ", failed));
+  if (!others.empty()) out.push_back(about_services("MusterServiceOnReserve", "The reserve gets calls for ", others));
 }
 
 void add_drain_alert(const AlertFacts& facts, std::vector<Alert>& out) {
@@ -253,19 +270,17 @@ void add_troubled_services(const AlertFacts& facts, std::vector<Alert>& out) {
 void add_service_alerts(const AlertFacts& facts, std::vector<Alert>& out) {
   if (facts.not_ready.empty()) {
     add_troubled_services(facts, out);
+    add_reserve_alerts(facts.disrupted, out);
     add_flapping_alert(facts.flapping, out);
     add_drain_alert(facts, out);
   }
   std::vector<std::string> names;
   for (const auto* services : {&facts.services_down, &facts.services_only_preserved, &facts.services_empty})
-    for (const std::string& service : *services) names.push_back(model::name_with_slashes(service));
-  if (!names.empty() && facts.not_ready.empty()) {
-    out.push_back(
-        {"MusterServiceDown", "",
-         (facts.services_only_preserved.empty() ? "No instance is UP in " : "No instance is UP and renews in ") +
-             some_names(names)});
-    if (names.size() == 1) out.back().subject = names.front();
-  }
+    names.insert(names.end(), services->begin(), services->end());
+  if (!names.empty() && facts.not_ready.empty())
+    out.push_back(about_services(
+        "MusterServiceDown",
+        facts.services_only_preserved.empty() ? "No instance is UP in " : "No instance is UP and renews in ", names));
   if (facts.preserved == 0) return;
   out.push_back({"MusterInstancesPreserved", "",
                  std::to_string(facts.preserved) + (facts.preserved == 1 ? " instance is" : " instances are") +
@@ -274,6 +289,7 @@ void add_service_alerts(const AlertFacts& facts, std::vector<Alert>& out) {
 }
 
 void write_alert(v1::JsonWriter& out, const Alert& alert) {
+  constexpr std::size_t services_max = 1000;
   const auto found = rule_of(alert);
   const AlertRule rule = found == alert_rules.end() ? AlertRule{} : *found;
   out.open_object().key("names").open_array().text(alert.name);
@@ -288,7 +304,8 @@ void write_alert(v1::JsonWriter& out, const Alert& alert) {
   if (is_near_memory_limit(alert.name, alert.detail)) out.text("limit", "memory");
   if (!alert.services.empty()) {
     out.key("services").open_array();
-    for (const std::string& service : alert.services) out.text(service);
+    for (const std::string& service : std::span(alert.services).first(std::min(alert.services.size(), services_max)))
+      out.text(service);
     out.close_array();
   }
   out.text_or_null("section", rule.section).close_object();

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "proto/peer/notices.hpp"
+#include "server/api/v1/documents.hpp"
 #include "server/app/attention/drained_hosts.hpp"
 #include "server/app/attention/flapping_instances.hpp"
 #include "server/app/events/notes.hpp"
@@ -27,6 +28,7 @@ struct AlertFacts {
   std::vector<std::string> services_down;            ///< with instances, but none that is UP
   std::vector<std::string> services_only_preserved;  ///< every instance that is UP is preserved
   std::vector<std::string> services_only_suspected;  ///< every instance that is UP is in `troubled.suspected`
+  std::vector<api::v1::DisruptedService> disrupted;
   core::TroubledServices troubled;
   std::vector<std::string> services_empty;
   std::size_t preserved = 0;

@@ -127,6 +127,10 @@ void add_registry(Families& out, const MetricsSnapshot& now) {
   mark_services("muster_service_only_preserved",
                 "1 if the service has instances that are UP, but all of them are preserved.",
                 now.only_preserved_services);
+  mark_services("muster_service_failed_over", "1 if its own instances have failed, and a reserve gets the calls.",
+                now.failed_over_services);
+  mark_services("muster_service_on_reserve", "1 if a reserve gets calls for any other reason.",
+                now.services_on_reserve);
   mark_services("muster_service_checks_time_out", "1 if the checks of most instances that are UP get no response.",
                 now.troubled.checks_time_out);
   mark_services("muster_service_mostly_silent", "1 if timeouts hide more instances than are UP.",

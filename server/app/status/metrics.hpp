@@ -32,6 +32,7 @@ struct MetricsSnapshot {
   core::ServicesViewPtr services;                    ///< never null
   std::vector<std::string> empty_services;           ///< those that have lost their last instance, the latest first
   std::vector<std::string> only_preserved_services;  ///< see only_preserved_services()
+  std::vector<std::string> failed_over_services, services_on_reserve;
   core::TroubledServices troubled;
   core::SelfPreservationView self_preservation;
   net::Stats net;

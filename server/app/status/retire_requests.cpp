@@ -32,11 +32,13 @@ bool is_host_and_port(const std::string& name) {
 
 std::optional<api::Problem> RetireRequests::refusal_to_retire_service(const std::string& name) const {
   if (!registry_.ready()) return api::v1::not_ready_problem();
-  if (registry_.service(name))
+  const bool has_outage = events_.history().outages().has_outage(name);
+  if (has_outage ? registry_.core().supply(name).own > 0 : registry_.core().has_instances(name))
     return api::v1::still_in_use("The service " + model::name_with_slashes(name) +
                                  " has instances. Stop or deregister them first.");
   const std::vector<api::v1::GoneService> empty = events_.empty_services().services(registry_.wall_ms());
-  if (std::ranges::count(empty, name, &api::v1::GoneService::name) == 0) return api::v1::unknown_service(name);
+  if (!has_outage && std::ranges::count(empty, name, &api::v1::GoneService::name) == 0)
+    return api::v1::unknown_service(name);
   return std::nullopt;
 }
 

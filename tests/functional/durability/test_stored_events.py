@@ -1,7 +1,9 @@
 #!/usr/bin/env python3
 """Goal: events outlast a restart and a kill, and trouble with their file harms nothing else.
 Method: a node with few events in memory, on a small disk that the test fills and breaks."""
+import contextlib
 import shutil
+import sqlite3
 import sys
 import tempfile
 import unittest
@@ -111,11 +113,27 @@ class StoredEvents(unittest.TestCase):
         self.restart()
         expect_causes(self.node, "", FIVE + "node_started")
 
+    def test_a_file_that_is_locked_at_the_start_is_used_once_it_is_free(self) -> None:
+        self.node.stop()
+        with contextlib.closing(sqlite3.connect(self.files()[0])) as reader:
+            reader.execute("SELECT * FROM mark").fetchall()
+            self.node.restart()
+            self.register("meanwhile")
+            self.assertIn("cannot use its events file", self.node.get("/v1/alerts").text)
+            self.assertIn('muster_file_error{file="events"} 1', self.node.get("/metrics").text)
+        self.node.wait_for_log("events are stored again")
+        self.assertNotIn("events file", self.node.get("/v1/alerts").text)
+        expect_causes(self.node, "", FIVE * 2)
+        self.restart()
+        expect_causes(self.node, "", FIVE * 2 + "node_started")
+        self.assertEqual([gap["reason"] for gap in self.node.get("/v1/events").json()["gaps"]], ["stopped"] * 2)
+
     def test_events_wait_for_a_failing_disk(self) -> None:
         self.disk.cause(faulty_disk.FAILING)
         self.register("meanwhile")
         self.node.wait_for_log("new events are kept only in memory")
         expect_causes(self.node, "", FIVE * 2)
+        self.assertIn("cannot use its events file", self.node.get("/v1/alerts").text)
         self.disk.repair()
         self.restart()
         expect_causes(self.node, "", FIVE * 2 + "node_started")

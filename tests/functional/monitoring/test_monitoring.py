@@ -149,6 +149,8 @@ class WithNodes(unittest.TestCase):
             (healthy().set("muster_peer_differing_settings", 1), "SettingsDiffer"),
             (healthy().set("muster_instances", 0), "ServiceDown"),
             (healthy().mark_service("checks_time_out"), "ChecksTimeOut"),
+            (healthy().mark_service("failed_over"), "ServiceFailedOver"),
+            (healthy().mark_service("on_reserve"), "ServiceOnReserve"),
             (healthy().mark_service("mostly_silent"), "ServiceMostlySilent"),
             (healthy().mark_service("address_taken"), "AddressTaken"),
             (healthy().add("muster_flapping_instances", 'instance="n0",service="orders"', 1), "InstanceFlapping"),

@@ -9,6 +9,7 @@ muster_test_program(app_test TEST app_test LABELS unit threads slow
     cluster/watcher_census_test.cpp
     events/event_history_test.cpp
     events/event_ring_test.cpp
+    events/service_outages_test.cpp
     events/event_test.cpp
     events/timeline_test.cpp
     memory/memory_test.cpp

@@ -20,8 +20,11 @@ void Counts::add(const InstanceFacts& instance) {
   drained_out_of_service += instance.drained && instance.status == core::Status::out_of_service ? 1 : 0;
   failing += instance.health() == InstanceHealth::failing ? 1 : 0;
   eureka += instance.eureka ? 1 : 0;
+  if (!instance.reserve) return;
+  ++reserves;
+  reserves_failing += instance.health() == InstanceHealth::failing ? 1 : 0;
   reserves_idle += instance.idle ? 1 : 0;
-  reserves_in_use += instance.reserve && instance.status == core::Status::up ? 1 : 0;
+  reserves_in_use += instance.status == core::Status::up ? 1 : 0;
 }
 
 void Counts::add(const Counts& other) {
@@ -36,6 +39,8 @@ void Counts::add(const Counts& other) {
   drained_out_of_service += other.drained_out_of_service;
   failing += other.failing;
   eureka += other.eureka;
+  reserves += other.reserves;
+  reserves_failing += other.reserves_failing;
   reserves_idle += other.reserves_idle;
   reserves_in_use += other.reserves_in_use;
 }

@@ -41,12 +41,16 @@ struct Counts {
   std::size_t drained_out_of_service = 0;
   std::size_t failing = 0;
   std::size_t eureka = 0;
+  std::size_t reserves = 0;
+  std::size_t reserves_failing = 0;
   std::size_t reserves_idle = 0;
   std::size_t reserves_in_use = 0;
 
   void add(const InstanceFacts& instance);
   void add(const Counts& other);
   std::size_t up() const { return statuses[static_cast<std::size_t>(core::Status::up)]; }
+  std::size_t own() const { return instances - reserves; }
+  std::size_t own_up() const { return up() - reserves_in_use; }
 };
 
 }  // namespace muster::api::v1

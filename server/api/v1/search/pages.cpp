@@ -48,6 +48,17 @@ void write_states(JsonWriter& out, const Counts& counts) {
   out.count("out_of_service", of(core::Status::out_of_service) - counts.drained_out_of_service).close_object();
 }
 
+void write_disruption(JsonWriter& out, const DisruptedService& service) {
+  if (const auto& outage = service.outage) {
+    out.key("outage").open_object().time("since", outage->since_ms).text("cause", core::to_string(outage->cause));
+    out.boolean("failure", service.has_failed()).close_object();
+  }
+  if (const auto& failover = service.failover) {
+    out.key("failover").open_object().time("since", failover->since_ms);
+    out.text("served_by", failover->served_by).close_object();
+  }
+}
+
 /// `matches` is null unless the row is part of a page of instances, and `details_from` unless details are wanted.
 std::string service_text(const ServiceRow& service, const ServiceMatches* matches = nullptr,
                          const RegistryMoment* details_from = nullptr) {
@@ -60,6 +71,9 @@ std::string service_text(const ServiceRow& service, const ServiceMatches* matche
   out.count("eureka", service.counts.eureka);
   if (service.flapping > 0) out.count("flapping", service.flapping);
   if (service.counts.instances == 0) out.time("gone_since", service.gone_ms);
+  if (const Counts& counts = service.counts; counts.reserves > 0)
+    out.key("own").open_object().count("instances", counts.own()).count("up", counts.own_up()).close_object();
+  if (service.disruption != nullptr) write_disruption(out, *service.disruption);
   if (matches != nullptr) out.count("matched", matches->matched).count("matched_up", matches->matched_up);
   if (details_from != nullptr) {
     write_states(out, service.counts);
@@ -157,7 +171,9 @@ Page summary_page(const RegistryMoment& moment, core::WallMs certificate_expiry_
   out.close_object().key("troubled").open_array();
   std::size_t written = 0;
   for (const ServiceRow* service : worst_first(services, {})) {
-    if (service->health() > ServiceHealth::degraded || ++written > troubled_services_max) break;
+    const bool has_failed = service->disruption != nullptr && service->disruption->has_failed();
+    if (service->health() > ServiceHealth::degraded && !(has_failed && service->counts.instances > 0)) continue;
+    if (++written > troubled_services_max) break;
     out.raw(service_text(*service));
   }
   write_overdue_hosts(out.close_array().key("overdue_hosts"), moment);

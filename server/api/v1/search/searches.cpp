@@ -24,6 +24,10 @@ std::uint64_t hash_of_moment(const RegistryMoment& moment) {
   for (const core::LeasedSegment& leased : moment.segments) add(leased.marks.get());
   for (const GoneService& gone : moment.gone) add(gone.name, gone.since_ms, gone.cancelled);
   for (const FlappingService& service : moment.flapping) add(service.name, service.instances);
+  for (const DisruptedService& service : moment.disrupted) {
+    add(service.name, service.failover ? service.failover->since_ms : 0);
+    if (service.outage) add(service.outage->since_ms, service.outage->cause);
+  }
   for (const auto& known : moment.nodes.all()) add(known.node, known.address);
   for (const AbsentInstance& absent : moment.absent) add(absent.last.get(), absent.orphaned.override_.get());
   return hash;
@@ -85,6 +89,7 @@ void Searches::add(const Search& search) {
   const core::Node& node = registry_.core();
   RegistryMoment moment{node.leased_segments(), gone_services_(), node.names(), node.gauges().isolated};
   moment.flapping = flapping_services_();
+  moment.disrupted = disrupted_services_();
   if (search.needs_absent)
     for (core::OrphanedOverride& one : node.orphaned_overrides()) moment.absent.push_back({node.ended(one.key), one});
   const ListState state{registry_.registry(), {hash_of_moment(moment)}};

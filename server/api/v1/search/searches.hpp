@@ -20,11 +20,12 @@ struct RegistryMoment;
 class Searches {
  public:
   /// The references must outlive this object.
-  Searches(Registry& registry, Background& background, GoneServices gone_services, FlappingServices flapping_services)
+  Searches(Registry& registry, Background& background, const Documents& documents)
       : registry_(registry),
         cache_(registry, background),
-        gone_services_(std::move(gone_services)),
-        flapping_services_(std::move(flapping_services)) {}
+        gone_services_(documents.gone_services),
+        flapping_services_(documents.flapping_services),
+        disrupted_services_(documents.disrupted_services) {}
 
   void summary(const ExchangePtr& exchange, core::WallMs certificate_expiry_ms);
   void services(const ExchangePtr& exchange);
@@ -46,6 +47,7 @@ class Searches {
   ListCache cache_;
   GoneServices gone_services_;
   FlappingServices flapping_services_;
+  DisruptedServices disrupted_services_;
 };
 
 }  // namespace muster::api::v1

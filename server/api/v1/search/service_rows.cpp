@@ -44,10 +44,14 @@ void complete_rows(const RegistryMoment& moment, std::vector<ServiceRow>& servic
   model::stable_sort(gone, by_name);
   const auto first_gone = services.insert(services.end(), gone.begin(), gone.end());
   std::inplace_merge(services.begin(), first_gone, services.end(), by_name);
-  for (const FlappingService& service : moment.flapping) {
-    const auto row = std::ranges::lower_bound(services, std::string_view(service.name), {}, &ServiceRow::name);
-    if (row != services.end() && row->name == service.name) row->flapping = service.instances;
-  }
+  const auto row_of = [&](std::string_view name) {
+    const auto row = std::ranges::lower_bound(services, name, {}, &ServiceRow::name);
+    return row != services.end() && row->name == name ? &*row : nullptr;
+  };
+  for (const FlappingService& service : moment.flapping)
+    if (ServiceRow* row = row_of(service.name)) row->flapping = service.instances;
+  for (const DisruptedService& service : moment.disrupted)
+    if (ServiceRow* row = row_of(service.name)) row->disruption = &service;
 }
 
 }  // namespace
@@ -55,8 +59,8 @@ void complete_rows(const RegistryMoment& moment, std::vector<ServiceRow>& servic
 ServiceHealth ServiceRow::health() const {
   if (counts.instances == 0) return cancelled ? ServiceHealth::ended : ServiceHealth::gone;
   if (counts.up() == 0 || only_preserved) return ServiceHealth::down;
-  if (counts.failing > 0) return ServiceHealth::degraded;
-  return counts.up() + counts.reserves_idle < counts.instances ? ServiceHealth::reduced : ServiceHealth::ok;
+  if (counts.failing > counts.reserves_failing) return ServiceHealth::degraded;
+  return counts.own_up() < counts.own() ? ServiceHealth::reduced : ServiceHealth::ok;
 }
 
 std::vector<ServiceRow> count_services(const RegistryMoment& moment) {

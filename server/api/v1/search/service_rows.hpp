@@ -32,6 +32,7 @@ struct RegistryMoment {
   bool isolated = false;
   std::vector<AbsentInstance> absent = {};     ///< only for searches by host
   std::vector<FlappingService> flapping = {};  ///< ordered by name
+  std::vector<DisruptedService> disrupted = {};
 };
 
 struct ServiceRow {
@@ -41,6 +42,7 @@ struct ServiceRow {
   bool cancelled = false;       ///< that instance left on purpose
   bool only_preserved = false;  ///< all that are UP are preserved, and not because this node is isolated
   std::size_t flapping = 0;     ///< instances, also those that are not registered just now
+  const DisruptedService* disruption = nullptr;
 
   ServiceHealth health() const;
 };

@@ -199,16 +199,17 @@ TEST_CASE("notices that are cut short are not decoded") {
                               {{RetiredKind::node, "c:1", 7, 8}},
                               {{"old", 9, true}},
                               {{"payments", "p2", 13, 12, 600, 40, "3.2.0", "3.1.0"}},
-                              {{"orders", "o1", "10.0.0.5", "shop", "checks.allow", "not allowed", 70}}};
+                              {{"orders", "o1", "10.0.0.5", "shop", "checks.allow", "not allowed", 70}},
+                              {{"mail", 90, 30, 6}}};
   const std::string bytes = peer::encode_notices(notices);
   CHECK(peer::decode_notices(bytes) == notices);
   for (std::size_t size = 0; size < bytes.size(); ++size) CHECK_FALSE(peer::decode_notices(bytes.substr(0, size)));
 }
 
-TEST_CASE("notices of 0.6.0 and 0.5.0, which end before the refusals or the instances that flap, are decoded") {
+TEST_CASE("notices of earlier releases, which lack the last lists, are decoded") {
   const peer::Notices notices{{}, {}, {{"old", 9, true}}};
   std::string bytes = peer::encode_notices(notices);
-  for (int release = 0; release < 2; ++release) {
+  for (int list = 0; list < 3; ++list) {
     bytes.pop_back();
     --bytes.front();  // the number of items
     CHECK(peer::decode_notices(bytes) == notices);

@@ -1,0 +1,90 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "server/api/v1/documents.hpp"
+#include "server/app/events/event.hpp"
+#include "server/core/node.hpp"
+
+namespace muster::app {
+
+/// Knows the services that have an *outage*, in which none of their own instances works, and those that have a
+/// *failover*, in which a reserve takes their calls. It makes an event when either begins or ends.
+///
+/// The registry forgets a service minutes after its last instance, so this class remembers how that has left, for as
+/// long and for as many services as EmptyServices. Call every member on the registry loop.
+class ServiceOutages {
+ public:
+  using Record = std::function<void(Event& event)>;
+  /// Whether an operator has retired the service after the given time.
+  using IsRetired = std::function<bool(const std::string& service, core::WallMs seen_ms)>;
+
+  explicit ServiceOutages(Record record) : record_(std::move(record)) {}
+
+  /// Call it for the events of earlier runs, the oldest first.
+  void remember(const Event& event);
+  /// Call it with the changes that the node has just made.
+  void follow(const core::Node& node, std::span<const core::Change> changes);
+  /// Call it once a second. It finds what no change shows, as when a service begins to fail open.
+  void review(const core::Node& node, core::WallMs now_ms, const IsRetired& is_retired);
+
+  /// Ordered by name.
+  std::vector<api::v1::DisruptedService> services() const;
+  bool has_outage(std::string_view service) const;
+
+  /// A node that has restarted learns from its peers which services have lost their last own instance.
+  std::vector<peer::OutageNotice> notices(const core::Node& node, core::WallMs now_ms) const;
+  void adopt(const core::Node& node, const peer::OutageNotice& notice, core::WallMs now_ms);
+
+ private:
+  struct Outage : api::v1::Outage {
+    core::WallMs last_own_ms = 0;  ///< when the service last had an own instance
+    bool has_worked = false;       ///< a service that starts for the first time makes no event
+    bool is_adopted = false;       ///< it began before this node knew the service
+    /// Set by a change of an own instance, until the next review: how that has left, or else `starting`.
+    std::optional<core::OutageCause> news = {};
+  };
+  struct State {
+    std::optional<Outage> outage;
+    std::optional<api::v1::Failover> failover;
+    bool has_reserve_up = false;
+    // What the events have said: the time of each beginning that has no end yet. A node that is not ready says nothing.
+    std::optional<core::WallMs> told_outage_ms, told_failover_ms;
+    bool had_only_reserves = false;  ///< it has lived on them without a failover, since it had no own instance
+
+    bool is_empty() const {
+      return !outage && !failover && !has_reserve_up && !told_outage_ms && !told_failover_ms && !had_only_reserves;
+    }
+  };
+  using States = std::map<std::string, State, std::less<>>;
+  /// One service, as it is now.
+  struct Sight {
+    const core::Node& node;
+    const std::string& service;
+    core::Supply supply;
+    core::WallMs at_ms = 0;
+
+    bool works() const;
+  };
+
+  void follow_service(const Sight& sight, std::span<const core::Change> changes);
+  static void note_change(const core::Change& change, bool has_own, Outage& outage);
+  static void update_cause(const Sight& sight, Outage& outage);
+  static void update_failover(const Sight& sight, State& state);
+  void tell_outage(const Sight& sight, State& state, Finding end = Finding::none);
+  void tell_failover(const Sight& sight, State& state);
+  void record(Event event, const Sight& sight);
+  void forget_excess(const core::Node& node, std::vector<States::iterator> without_instances, core::WallMs now_ms);
+
+  Record record_;
+  States states_;
+};
+
+}  // namespace muster::app
