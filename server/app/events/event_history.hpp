@@ -39,7 +39,7 @@ struct HistorySettings {
 
 /// Numbers the events of the registry, keeps them, and answers GET /v1/events. The latest are in memory, also those of
 /// earlier runs, so only a query that reaches further back reads the file. Call every member on the registry loop.
-class EventHistory final : public parts::Reporter {
+class EventHistory : public parts::Reporter {
  public:
   /// Reads the latest stored events.
   EventHistory(boost::asio::io_context& loop, Log& log, std::size_t events_max, HistorySettings settings);
