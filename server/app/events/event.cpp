@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <bit>
+#include <cstddef>
 #include <cstring>
 #include <numeric>
 #include <tuple>
@@ -18,6 +19,7 @@ namespace {
 // follows it: a second head with the versions, and with a scope that makes 0.5.0 skip it.
 using EventTexts = std::array<std::string_view, 7>;
 constexpr std::uint8_t scope_of_supplement = 255;
+constexpr std::uint8_t scope_of_attached = 254;  ///< it comes last
 constexpr std::size_t event_text_bytes_max = 0xffff;
 
 // EventHead::changed has the aspects in its lowest bits. Earlier releases ignore the bits above them.
@@ -123,7 +125,7 @@ Finding Event::finding() const {
 
 std::size_t encoded_size(const Event& event) {
   return size_with_head(texts_of_event(event)) +
-         (needs_supplement(event) ? size_with_head(texts_of_supplement(event)) : 0);
+         (needs_supplement(event) ? size_with_head(texts_of_supplement(event)) : 0) + event.attached.size();
 }
 
 void encode_event(const Event& event, char* out) {
@@ -142,11 +144,27 @@ void encode_event(const Event& event, char* out) {
                  .has_other_ms = static_cast<std::uint8_t>(event.other_ms.has_value()),
                  .has_address = static_cast<std::uint8_t>(event.address.has_value()),
                  .sizes = {}};
-  char* const end = write_head_and_texts(head, texts_of_event(event), out);
-  if (!needs_supplement(event)) return;
-  EventHead supplement{};
-  supplement.scope = scope_of_supplement;
-  write_head_and_texts(supplement, texts_of_supplement(event), end);
+  char* end = write_head_and_texts(head, texts_of_event(event), out);
+  if (needs_supplement(event)) {
+    EventHead supplement{};
+    supplement.scope = scope_of_supplement;
+    end = write_head_and_texts(supplement, texts_of_supplement(event), end);
+  }
+  if (!event.attached.empty()) event.attached.copy(end, event.attached.size());
+}
+
+std::string encode_attached(const Event& event) {
+  std::string bytes(encoded_size(event), '\0');
+  encode_event(event, bytes.data());
+  bytes[offsetof(EventHead, scope)] = static_cast<char>(scope_of_attached);
+  return bytes;
+}
+
+Event decode_attached(std::string_view bytes, std::uint64_t number) {
+  Event event = decode_event(bytes);
+  event.number = number;
+  event.scope = core::ScopeKind::service;
+  return event;
 }
 
 Event decode_event(std::string_view bytes) {
@@ -167,10 +185,15 @@ Event decode_event(std::string_view bytes) {
   EventTexts texts = texts_after(head, bytes);
   std::tie(event.name, event.id, event.by, event.reason, event.host_name) =
       std::tie(texts[0], texts[1], texts[2], texts[3], texts[4]);
+  std::string_view supplement = bytes.substr(size_with_texts(head));
+  if (!supplement.empty()) {
+    const EventHead next = head_of_event(supplement);
+    event.attached = supplement.substr(next.scope == scope_of_supplement ? size_with_texts(next) : 0);
+    supplement.remove_suffix(event.attached.size());
+  }
   if (has_weights(event)) {
     event.old_weight = texts[5];
     event.new_weight = texts[6];
-    const std::string_view supplement = bytes.substr(size_with_texts(head));
     texts = supplement.empty() ? EventTexts{} : texts_after(head_of_event(supplement), supplement);
   }
   event.previous_version = texts[5];
@@ -185,10 +208,13 @@ std::vector<std::string_view> split_events(std::string_view block) {
     const EventHead head = head_of_event(block);
     const std::size_t size = size_with_texts(head);
     if (size > block.size()) break;
-    if (follows_event && head.scope == scope_of_supplement) out.back() = {out.back().data(), out.back().size() + size};
-    follows_event =
-        head.scope < model::scope_kinds.size() && std::max(head.old_status, head.new_status) <= model::status_count;
-    if (follows_event) out.push_back(block.substr(0, size));
+    if (follows_event && (head.scope == scope_of_supplement || head.scope == scope_of_attached)) {
+      out.back() = {out.back().data(), out.back().size() + size};
+    } else {
+      follows_event =
+          head.scope < model::scope_kinds.size() && std::max(head.old_status, head.new_status) <= model::status_count;
+      if (follows_event) out.push_back(block.substr(0, size));
+    }
     block.remove_prefix(size);
   }
   return out;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -66,6 +67,9 @@ struct Event {
   api::v1::Choices changed = {};
   std::string_view id = {}, host_name = {}, old_weight = {}, new_weight = {};
   std::string_view version = {}, previous_version = {};  ///< the latter only if it differs
+  /// The beginning or end of an outage that this event has caused, from encode_attached(). It has no number of its own,
+  /// so readers who do not ask for outages see no hole.
+  std::string_view attached = {};
 
   Finding finding() const;
   bool is(core::Cause other) const { return api::v1::event_cause(cause).change == other; }
@@ -83,6 +87,10 @@ std::size_t encoded_size(const Event& event);
 void encode_event(const Event& event, char* out);
 /// Precondition: `bytes` comes from encode_event() or split_events().
 Event decode_event(std::string_view bytes);
+/// For an event of a service. Earlier releases skip these bytes.
+std::string encode_attached(const Event& event);
+/// Precondition: `bytes` comes from encode_attached().
+Event decode_attached(std::string_view bytes, std::uint64_t number);
 /// Returns the events of a stored block, also those of unknown causes, but none with an unknown scope or status.
 std::vector<std::string_view> split_events(std::string_view block);
 

@@ -42,10 +42,7 @@ std::unique_ptr<EventArchive> archive_for(boost::asio::io_context& loop, Log& lo
 
 EventHistory::EventHistory(boost::asio::io_context& loop, Log& log, std::size_t events_max, HistorySettings settings)
     : settings_(std::move(settings)),
-      outages_([this](Event& event) {
-        event.node = settings_.self.node;
-        record(event, ToldEvents::Source::own_write);
-      }),
+      outages_(settings_.self.node),
       ring_(events_max, settings_.started_ms),
       timeline_(Clock::now()),
       archive_(archive_for(loop, log, settings_, timeline_)),
@@ -91,6 +88,7 @@ void EventHistory::resume() {
       maker_.remember(event);
       flapping_.observe(event);
       outages_.remember(event);
+      if (!event.attached.empty()) outages_.remember(decode_attached(event.attached, event.number));
     }
   }
   last_ = last_of_earlier_runs_ = archive_->last();
@@ -150,10 +148,21 @@ void EventHistory::record(Event& event, ToldEvents::Source source, const core::E
   if (!told_.admit(event, source, before)) return;
   flapping_.observe(event);
   event.number = ++last_;
+  std::string attached;
+  if (outages_.has_events() && event.is_of_instance() && !event.is_drain_of_absent())
+    event.attached = attached = outages_.take_event_of(event.name);
   const std::string_view bytes = ring_.add(event);
   if (!archive_) return;
   archive_->add(event.number, bytes);
   recent_nodes_.insert(event.node);
+}
+
+void EventHistory::record_events_of_services() {
+  if (!outages_.has_events()) return;
+  for (const std::string& bytes : outages_.take_events()) {
+    Event event = decode_attached(bytes, 0);
+    record(event, ToldEvents::Source::own_write);
+  }
 }
 
 void EventHistory::each_second() {

@@ -50,6 +50,8 @@ class EventHistory : public parts::Reporter {
   void add(const core::Change& change);
   void add(const core::PreservationChange& change, core::WallMs at_ms);
   void add(const core::NodeChange& change, core::WallMs at_ms);
+  /// Records what outages() has to tell, unless add() has attached that to the change that has caused it.
+  void record_events_of_services();
   /// A node that is cut off misses what happens at the others, so that time becomes a gap.
   void begin_isolation(core::WallMs since_ms) { timeline_.begin_isolation(since_ms); }
   void end_isolation(core::WallMs at_ms) { timeline_.end_isolation(at_ms); }

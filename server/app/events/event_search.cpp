@@ -53,8 +53,13 @@ bool EventSearch::is_on_host(const Event& event, const std::string& host) const 
 }
 
 bool EventSearch::passes(const Event& event) const {
+  if (event.number < unread_.first || event.number > unread_.last) return false;
+  return matches(event) || (!event.attached.empty() && matches(decode_attached(event.attached, event.number)));
+}
+
+bool EventSearch::matches(const Event& event) const {
   const api::v1::EventQuery& query = query_;
-  if (event.number < unread_.first || event.number > unread_.last || !query.causes.passes(event.cause)) return false;
+  if (!query.causes.passes(event.cause)) return false;
   if ((query.since_ms && event.at_ms < *query.since_ms) || (query.until_ms && event.at_ms >= *query.until_ms))
     return false;
   if (event.is_drain_of_absent() && !query.with_absent) return false;  // readers may rely on the `id` of a drain

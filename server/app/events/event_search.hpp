@@ -49,6 +49,8 @@ class EventSearch {
 
   /// In the order of the search. Going backwards, it has one more than the limit if there is an older page.
   const std::vector<std::string>& found() const { return found_; }
+  /// Whether the query asks for the event, whatever its number is. It ignores what is attached to it.
+  bool matches(const Event& event) const;
 
  private:
   bool passes(const Event& event) const;

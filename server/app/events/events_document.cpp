@@ -75,6 +75,18 @@ void write_gaps(v1::JsonWriter& out, const EventCoverage& coverage, const api::v
   out.close_array();
 }
 
+/// A search also finds an event for the sake of the one that is attached to it.
+std::vector<Event> with_attached_events(const std::vector<Event>& found, const EventSearch& search) {
+  std::vector<Event> out;
+  for (const Event& event : found) {
+    if (event.attached.empty() || search.matches(event)) out.push_back(event);
+    if (event.attached.empty()) continue;
+    if (const Event attached = decode_attached(event.attached, event.number); search.matches(attached))
+      out.push_back(attached);
+  }
+  return out;
+}
+
 /// Whether a reader that continues up to `next` passes numbers whose events are gone.
 bool skips_events(const EventSearch& search, const EventCoverage& coverage, std::uint64_t next) {
   const std::uint64_t first = search.range().first;
@@ -102,7 +114,9 @@ std::string events_document(const EventSearch& search, const EventCoverage& cove
   std::uint64_t next = range.last;
   const std::uint64_t read_until = coverage.partial ? search.unread().first - 1 : range.last;
   if (!range.backwards) next = cut_at != 0 ? cut_at : std::max({read_until, range.first - 1, coverage.reach.first - 1});
-  if (query.newest_first != range.backwards) std::ranges::reverse(events);
+  if (range.backwards) std::ranges::reverse(events);
+  events = with_attached_events(events, search);
+  if (query.newest_first) std::ranges::reverse(events);
 
   std::string text;
   v1::JsonWriter out(text);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "server/core/encoding/author.hpp"
+#include "server/core/values/copies.hpp"
 
 namespace muster::app {
 namespace {
@@ -38,7 +39,7 @@ std::optional<Flapping::Condition> Flapping::failure_in(const Event& event) {
 }
 
 void Flapping::observe(const Event& event) {
-  if (event.is_of_reserve) return;
+  if (event.is_of_reserve && core::is_id_of_copy(event.id)) return;  // the cluster of its original reports that
   if (event.old_status) {
     if (event.old_status == event.new_status && event.reason.empty()) return;  // as most changes
     if (const auto failure = failure_in(event)) return count(event, *failure);

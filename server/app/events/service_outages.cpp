@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <iterator>
 #include <set>
+#include <utility>
 
 #include "proto/model/sorting.hpp"
 #include "proto/model/utf8.hpp"
@@ -55,7 +57,7 @@ bool is_own_entry(const core::Entry* entry) {
 }
 
 bool concerns_own_instance(const core::Change& change) {
-  return !core::is_reserve(change) || is_own_entry(change.earlier.get());
+  return !change.is_unseen() && (!core::is_reserve(change) || is_own_entry(change.earlier.get()));
 }
 
 /// The links of the copies, and the ids of the standbys.
@@ -217,9 +219,27 @@ void ServiceOutages::tell_failover(const Sight& sight, State& state) {
 }
 
 void ServiceOutages::record(Event event, const Sight& sight) {
-  event.scope = core::ScopeKind::service;
   event.name = sight.service;
-  record_(event);
+  event.node = self_;
+  if (event.is_of_outage())
+    outage_events_.emplace(sight.service, encode_attached(event));
+  else
+    failover_events_.push_back(encode_attached(event));
+}
+
+std::string ServiceOutages::take_event_of(std::string_view service) {
+  const auto found = outage_events_.lower_bound(service);
+  if (found == outage_events_.end() || found->first != service) return {};
+  return std::move(outage_events_.extract(found).mapped());
+}
+
+std::vector<std::string> ServiceOutages::take_events() {
+  std::vector<std::string> out;
+  for (auto& [service, event] : outage_events_) out.push_back(std::move(event));
+  std::ranges::move(failover_events_, std::back_inserter(out));
+  outage_events_.clear();
+  failover_events_.clear();
+  return out;
 }
 
 void ServiceOutages::review(const core::Node& node, core::WallMs now_ms, const IsRetired& is_retired) {

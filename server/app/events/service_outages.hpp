@@ -6,7 +6,6 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "server/api/v1/documents.hpp"
@@ -22,11 +21,10 @@ namespace muster::app {
 /// long and for as many services as EmptyServices. Call every member on the registry loop.
 class ServiceOutages {
  public:
-  using Record = std::function<void(Event& event)>;
   /// Whether an operator has retired the service after the given time.
   using IsRetired = std::function<bool(const std::string& service, core::WallMs seen_ms)>;
 
-  explicit ServiceOutages(Record record) : record_(std::move(record)) {}
+  explicit ServiceOutages(std::uint64_t own_node) : self_(own_node) {}
 
   /// Call it for the events of earlier runs, the oldest first.
   void remember(const Event& event);
@@ -34,6 +32,14 @@ class ServiceOutages {
   void follow(const core::Node& node, std::span<const core::Change> changes);
   /// Call it once a second. It finds what no change shows, as when a service begins to fail open.
   void review(const core::Node& node, core::WallMs now_ms, const IsRetired& is_retired);
+
+  // The two above make events, which are returned as by encode_attached().
+
+  bool has_events() const { return !outage_events_.empty() || !failover_events_.empty(); }
+  /// Returns the event of this service's outage, or an empty text.
+  std::string take_event_of(std::string_view service);
+  /// Returns all others, those of outages first.
+  std::vector<std::string> take_events();
 
   /// Ordered by name.
   std::vector<api::v1::DisruptedService> services() const;
@@ -83,8 +89,10 @@ class ServiceOutages {
   void record(Event event, const Sight& sight);
   void forget_excess(const core::Node& node, std::vector<States::iterator> without_instances, core::WallMs now_ms);
 
-  Record record_;
+  const std::uint64_t self_;
   States states_;
+  std::multimap<std::string, std::string, std::less<>> outage_events_;  ///< by service
+  std::vector<std::string> failover_events_;
 };
 
 }  // namespace muster::app

@@ -212,10 +212,11 @@ void RegistryLoop::complete(core::Reply reply) {
 }
 
 void RegistryLoop::pass_on(std::vector<core::Change>& changes) {
+  events_.history().outages().follow(node_, changes);
   for (const core::Change& change : changes) events_.add(change);
+  events_.history().record_events_of_services();
   std::erase_if(changes, [](const core::Change& change) { return change.is_unseen(); });
   if (changes.empty()) return;
-  events_.history().outages().follow(node_, changes);
   if (!refusals_.empty())
     for (const core::Change& change : changes) refusals_.follow(change);
   if (audit_)

@@ -140,6 +140,7 @@ void Alerts::review(bool retirements_changed) {
   events_.history().outages().review(registry_.core(), facts.now_ms, [this](const auto& service, core::WallMs seen_ms) {
     return retirements_.covers(peer::RetiredKind::service, service, seen_ms);
   });
+  events_.history().record_events_of_services();
   RefusedRegistrations& refusals = registry_.refusals();
   refusals.forget_old(Clock::monotonic());
   for (const core::PeerView& peer : facts.peers)

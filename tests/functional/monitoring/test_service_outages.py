@@ -65,7 +65,10 @@ class OneNode(unittest.TestCase):
         began, ended = events(self.node, "cause=outage_began,outage_ended")
         self.assertEqual(ended["began_at"], began["at"])
         self.assertNotIn("outage", row(self.node))
-        self.assertEqual([event for event in events(self.node, "") if "kind" in event], [])
+        self.assertEqual([(event["number"], "id" in event) for event in events(self.node, "")],
+                         [(number, True) for number in range(1, 7)])
+        self.assertEqual([event["cause"] for event in events(self.node, "outages=true&after=5&order=newest")],
+                         ["outage_ended", "registered"])
 
     def test_an_instance_that_is_listed_only_because_its_service_fails_open_does_not_work(self):
         hanging = set()
@@ -141,7 +144,7 @@ class OneNode(unittest.TestCase):
         self.assertEqual(consul.get("health/state/critical").json(), [])
         self.assertEqual({one["Status"] for one in consul.get("health/checks/shop").json()}, {"passing"})
         for status in ("UP", "DOWN") * 4:
-            register(self.node, "shop", "standby", metadata=RESERVE, status=status)
+            register(self.node, "shop", "muster-sync.west.10.9.0.1:80", metadata=RESERVE, status=status)
         self.assertEqual((row(self.node)["health"], alerts(self.node)), ("ok", {}))
 
     def test_a_restart_neither_forgets_an_outage_nor_tells_it_twice(self):

@@ -19,11 +19,13 @@ struct AdoptedOutages {
   }
   void review(core::WallMs after_ms) {
     outages.review(node, start_ms + after_ms, [](const std::string&, core::WallMs) { return false; });
+    for (const std::string& bytes : outages.take_events())
+      told.emplace_back(decode_attached(bytes, 0).name, decode_attached(bytes, 0).finding());
   }
 
   core::Node node{{}, {core::Monotonic{0}, start_ms}, /*seed=*/1};
   std::vector<std::pair<std::string, Finding>> told;
-  ServiceOutages outages{[this](const Event& event) { told.emplace_back(event.name, event.finding()); }};
+  ServiceOutages outages{/*own_node=*/1};
 };
 
 TEST_CASE_METHOD(AdoptedOutages, "an outage is passed on to peers, and ends a day after the last own instance left") {
