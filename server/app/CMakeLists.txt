@@ -55,7 +55,9 @@ target_sources(muster_app PRIVATE
   process/host_addresses.cpp
   process/log.cpp
   process/loop_watch.cpp
+  process/notify_socket.cpp
   process/process.cpp
+  process/service_manager.cpp
   process/signals.cpp
   registry/checked_instances.cpp
   registry/durable_store.cpp

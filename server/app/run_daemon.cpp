@@ -15,6 +15,7 @@
 #include "server/app/command_line.hpp"
 #include "server/app/process/log.hpp"
 #include "server/app/process/process.hpp"
+#include "server/app/process/service_manager.hpp"
 #include "server/app/process/signals.hpp"
 #include "server/app/server.hpp"
 #include "server/app/start_inputs.hpp"
@@ -50,11 +51,12 @@ ExitCode serve(CommandLine command_line, config::Loaded loaded) {
   reserve_descriptors(loaded.settings.http.connections);
   Signals signals;
   Log log(loaded.settings.log.level);
+  ServiceManager manager(log);
   std::optional<Server> server;
   const std::vector<std::string> warnings = loaded.warnings;
   ExitCode code = exit_refused;
   try {
-    server.emplace(std::move(command_line), std::move(loaded), log, signals);
+    server.emplace(std::move(command_line), std::move(loaded), log, signals, manager);
     code = server->run();
   } catch (const StartRefused& refused) {
     if (!server)  // it has not logged them, and they may name the cause
@@ -68,6 +70,7 @@ ExitCode serve(CommandLine command_line, config::Loaded loaded) {
       log->error("not started: {}", error.what());
     }
   }
+  manager.stop({});
   signals.end_soon(code);  // the destructors wait for threads, and some may hang
   return code;
 }

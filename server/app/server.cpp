@@ -68,11 +68,13 @@ bool is_every_address(const std::string& address) {
 
 }  // namespace
 
-Server::Server(CommandLine command_line, config::Loaded configuration, Log& log, Signals& signals)
+Server::Server(CommandLine command_line, config::Loaded configuration, Log& log, Signals& signals,
+               ServiceManager& manager)
     : command_line_(std::move(command_line)),
       configuration_(std::move(configuration)),
       log_(log),
       signals_(signals),
+      manager_(manager),
       open_files_max_(raise_open_files()),
       configured_limits_(limits_within_open_files(configuration_.settings, open_files_max_, log_)),
       started_ms_(Clock::wall_ms()),
@@ -130,6 +132,7 @@ ExitCode Server::run() {
       loop_, [this](int signal) { on_stop(signal); }, [this] { on_reload(); });
   config::stop_opening_pipes();
   configuration_watch_.set_running(configuration_, secrets_.current());
+  manager_.serve(loop_);
   loop_.run();
   events_.flush();
   if (audit_) audit_->finish();
@@ -501,6 +504,7 @@ void Server::on_stop(int signal) {
   }
   const auto deadline = configuration_.settings.shutdown.drain_deadline;
   log_->info("draining signal={} connections={} deadline_ms={}", name, net_.stats().open, deadline.count());
+  manager_.stop(time_to_end(configuration_.settings));
   status_->begin_draining();
   data_wait_->stop();
   // Drain the clients first, so that their last writes still reach the peers.

@@ -23,6 +23,7 @@
 #include "server/app/process/host_addresses.hpp"
 #include "server/app/process/log.hpp"
 #include "server/app/process/loop_watch.hpp"
+#include "server/app/process/service_manager.hpp"
 #include "server/app/process/signals.hpp"
 #include "server/app/registry/checked_instances.hpp"
 #include "server/app/registry/registry_loop.hpp"
@@ -49,8 +50,8 @@ namespace muster::app {
 /// in the order of their dependencies. All of them use one loop, which run() runs on the calling thread.
 class Server {
  public:
-  /// `log` and `signals` must outlive this object. Throws StartRefused.
-  Server(CommandLine command_line, config::Loaded configuration, Log& log, Signals& signals);
+  /// `log`, `signals` and `manager` must outlive this object. Throws StartRefused.
+  Server(CommandLine command_line, config::Loaded configuration, Log& log, Signals& signals, ServiceManager& manager);
   ~Server();
 
   /// Listens and serves until a signal stops it. Throws StartRefused if it cannot listen.
@@ -92,6 +93,7 @@ class Server {
   config::Loaded configuration_;
   Log& log_;
   Signals& signals_;
+  ServiceManager& manager_;
   const std::size_t open_files_max_;
   net::Limits configured_limits_;  ///< before a memory limit lowers them
   const core::WallMs started_ms_;
