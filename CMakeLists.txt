@@ -28,6 +28,9 @@ if(PROJECT_IS_TOP_LEVEL)
   if(NOT CMAKE_BUILD_TYPE)
     set(CMAKE_BUILD_TYPE Release)
   endif()
+  # CMake reads CXXFLAGS and LDFLAGS at its first run, but never CPPFLAGS, where Debian has some of its hardening.
+  set(MUSTER_CPPFLAGS "$ENV{CPPFLAGS}" CACHE STRING "Flags for the preprocessor")
+  string(STRIP "${MUSTER_CPPFLAGS} ${CMAKE_CXX_FLAGS}" CMAKE_CXX_FLAGS)
 endif()
 # These replace only CMake's defaults, and leave the level to CXXFLAGS if those name one. They have no NDEBUG: checks
 # for programmers' errors stay on in what users run.
@@ -46,20 +49,36 @@ if(MUSTER_QUICK_BUILD)
 endif()
 
 # The usual hardening of Linux distributions. A packager's flags come later on the command line, and so they win.
-if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_BUILD_TYPE STREQUAL Debug)
+string(TOUPPER "${CMAKE_BUILD_TYPE}" build_type)
+set(given_flags " ${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${build_type}} ")
+if(PROJECT_IS_TOP_LEVEL AND NOT build_type STREQUAL DEBUG)
   set(hardening "-fstack-protector-strong -fstack-clash-protection")
   if(CMAKE_SYSTEM_PROCESSOR MATCHES "^(x86_64|AMD64)$")
     string(APPEND hardening " -fcf-protection")
   elseif(CMAKE_SYSTEM_PROCESSOR MATCHES "^(aarch64|arm64)$")
     string(APPEND hardening " -mbranch-protection=standard")
   endif()
-  # Defining the macro twice is an error, and some compilers define it by themselves.
-  string(TOUPPER ${CMAKE_BUILD_TYPE} build_type)
-  if(NOT "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_${build_type}}" MATCHES _FORTIFY_SOURCE)
-    string(APPEND hardening " -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3")
+  # Fortified functions need the optimiser, whose last level counts. Defining their macro twice is an error, and some
+  # compilers define it by themselves.
+  if(NOT given_flags MATCHES _FORTIFY_SOURCE AND given_flags MATCHES ".* (-O[^ ]*)" AND NOT CMAKE_MATCH_1 STREQUAL -O0)
+    if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 12)
+      string(APPEND hardening " -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2")
+    else()
+      string(APPEND hardening " -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3")
+    endif()
+  endif()
+  # Debian's compilers make position-independent programs by default. Fedora's do not.
+  include(CheckCXXSourceCompiles)
+  check_cxx_source_compiles("int main() { return __PIE__; }" MUSTER_PIE_BY_DEFAULT)
+  if(NOT MUSTER_PIE_BY_DEFAULT AND NOT "${given_flags} ${CMAKE_EXE_LINKER_FLAGS} " MATCHES "no-(pi[ce]|PI[CE])| -static ")
+    string(APPEND hardening " -fPIE")
+    string(PREPEND CMAKE_EXE_LINKER_FLAGS "-pie ")
   endif()
   string(PREPEND CMAKE_CXX_FLAGS "${hardening} ")
 endif()
+# What the loader fills in is read-only once the program runs.
+string(PREPEND CMAKE_EXE_LINKER_FLAGS "-Wl,-z,relro,-z,now ")
+string(PREPEND CMAKE_SHARED_LINKER_FLAGS "-Wl,-z,relro,-z,now ")
 
 # muster_batches(TARGET [BATCH SOURCE...]...) compiles the sources of a target together, so that their headers are read
 # and their templates are compiled only once. Each BATCH names sources that are compiled apart from the rest: they
@@ -131,7 +150,10 @@ add_library(muster_options INTERFACE)
 target_compile_features(muster_options INTERFACE cxx_std_20)
 target_include_directories(muster_options INTERFACE ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}/generated)
 target_compile_options(muster_options INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wconversion
-                       -Wnon-virtual-dtor -Wold-style-cast -fno-omit-frame-pointer)
+                       -Wnon-virtual-dtor -Wold-style-cast)
+if(NOT given_flags MATCHES " -fomit-frame-pointer ")
+  target_compile_options(muster_options INTERFACE -fno-omit-frame-pointer)  # for profilers
+endif()
 # Assertions then name no folder of this machine, and ccache can reuse what another checkout has compiled.
 target_compile_options(muster_options INTERFACE -fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=)
 if(MUSTER_WERROR)
@@ -166,6 +188,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # g++ spends a tenth of its time collecting garbage while its heap is still small. This value is in KiB.
   target_compile_options(muster_options INTERFACE --param=ggc-min-heapsize=524288)
 endif()
+if(CMAKE_INTERPROCEDURAL_OPTIMIZATION AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # At link time, g++ 12 reports the move of a long std::string as if it went through the buffer for short ones.
+  add_link_options(-Wno-stringop-overflow)
+endif()
 if(MUSTER_FUZZ)
   target_compile_options(muster_options INTERFACE -fsanitize=fuzzer-no-link)
 endif()
@@ -194,6 +220,8 @@ target_link_libraries(muster_options INTERFACE Boost::headers)
 # The slowest sources come first, so that no core is idle at the end of a build.
 add_subdirectory(proto/http)
 add_subdirectory(client/cpp)
+# These become the installed libraries. Only the compiler that made them could read objects for link-time optimisation.
+set_target_properties(muster_http muster_client_registry muster_client muster_c PROPERTIES INTERPROCEDURAL_OPTIMIZATION OFF)
 if(MUSTER_CLI)
   add_subdirectory(client/cli)
 endif()

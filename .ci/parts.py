@@ -92,6 +92,7 @@ benchmarks = build("benchmarks", "release:all_programs", (), test_programs, simu
 sync_packages = installation("sync", "tests/run interop sync-unit", packages)
 sync = build("sync", "release:muster_sync release:muster_sync_tests", (*CPP_CLIENT, "client/sync/"), sync_packages)
 release = (benchmarks, sync)  # after these, a script that builds by itself finds nothing to do or to wait for
+shipped = build("shipped", "shipped", (*DAEMON, *CPP_CLIENT, "client/sync/", "deploy/archive/"), sync_packages)
 previous_daemon = Part("build-previous-daemon", "tests/run upgrade --latest", (packages,), reads=SCRIPTS,
                        pace=Pace.COMPUTES, stage=Stage.INSTALL)
 earlier_daemons = Part("build-earlier-daemons", "tests/run upgrade", (previous_daemon,), reads=SCRIPTS,
@@ -235,10 +236,10 @@ WHOLE_SYSTEM = [
 # They download while they run, and make their own namespaces for the nodes that they start.
 PACKAGES_AND_PLATFORMS = [
     # It copies the system, so apt must not run meanwhile.
-    test("package", "package", *release, reads=PACKAGED, stage=Stage.WHOLE, lock="install",
+    test("package", "package", shipped, reads=PACKAGED, stage=Stage.WHOLE, lock="install",
          subject=("deploy/debian/", "deploy/sync/", "deploy/package", "deploy/CMakeLists.txt", "client/cpp/package/",
-                  "deploy/musterd.", "tests/package/")),
-    archive := test("archive", "archive", *release, subject=("deploy/archive/", "deploy/package", "tests/archive/"),
+                  "deploy/musterd.", "server/app/process/service_manager", "tests/package/", *CMAKE)),
+    archive := test("archive", "archive", shipped, subject=("deploy/archive/", "deploy/package", "tests/archive/"),
                     reads=PACKAGED, stage=Stage.WHOLE),
     test("arm64", "arm64", archive, reads=PACKAGED, pace=Pace.ALONE, stage=Stage.WHOLE,
          subject=("deploy/archive/arm64", "tests/archive/test_arm64", "tests/archive/with-arm64")),

@@ -7,13 +7,9 @@
 # Debian 12's default libboost-dev is 1.74 and too old. It conflicts with libboost1.81-dev, which replaces it.
 
 # shellcheck shell=bash disable=SC2034
-# These libraries consist of headers, so their code becomes part of the programs.
-header_packages=(
+library_packages=(
   'libboost1.81-dev|libboost1.83-dev|libboost1.88-dev|libboost1.90-dev'
   nlohmann-json3-dev libcli11-dev libprotozero-dev
-)
-library_packages=(
-  "${header_packages[@]}"
   libspdlog-dev libssl-dev libpugixml-dev prometheus-cpp-dev libsimdjson-dev libdeflate-dev zlib1g-dev libxxhash-dev
   libnghttp2-dev libsqlite3-dev libldns-dev libtomlplusplus-dev
 )
@@ -27,12 +23,15 @@ test_packages=(
   zsh fish groff-base  # for the completions and the manual page of client/cli
   python3-h2  # for tests/support/nacos_grpc.py
   iproute2  # for tests/support/isolated
+  dpkg-dev  # for a packager's flags
   bind9-dnsutils  # for tests/support/dig.py
 )
 # For deploy/package. dpkg-shlibdeps finds the libraries that the program needs; it uses `file`.
 package_packages=(dpkg-dev file binutils gzip)
 # For muster-sync, beside build_packages.
 sync_packages=(libzookeeper-mt-dev)
+# For the bill of materials in the archive.
+archive_packages=(python3)
 # For the archive for arm64 on another machine, and for its tests.
 arm64_packages=(g++-aarch64-linux-gnu python3)
 arm64_test_packages=(qemu-user-static iproute2 util-linux mount)

@@ -88,7 +88,6 @@ if(MUSTER_QUICK_BUILD)
 endif()
 target_link_libraries(muster_cli PRIVATE
   muster_cli_register muster_client muster_options nlohmann_json::nlohmann_json CLI11::CLI11)
-target_link_options(muster_cli PRIVATE -Wl,-z,relro,-z,now)
 set_target_properties(muster_cli PROPERTIES OUTPUT_NAME muster RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 
 # The command is part of the package musterd.

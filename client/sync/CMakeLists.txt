@@ -101,7 +101,6 @@ add_executable(muster_sync main.cpp program/api_route.cpp program/options.cpp pr
 muster_batches(muster_sync BATCH program/options.cpp BATCH program/status_server.cpp)
 target_link_libraries(muster_sync PRIVATE muster_sync_core muster_sync_consul muster_sync_etcd
   muster_sync_kubernetes muster_sync_regions CLI11::CLI11)
-target_link_options(muster_sync PRIVATE -Wl,-z,relro,-z,now)
 set_target_properties(muster_sync PROPERTIES OUTPUT_NAME muster-sync RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
 target_compile_definitions(muster_sync PRIVATE MUSTER_SYNC_VERSION="${PROJECT_VERSION}")
 if(TARGET muster_sync_zookeeper)

@@ -2,6 +2,7 @@
 """Goal: the archive runs on other systems, from any folder and as any user, and says what it contains.
 Method: the user nobody runs three nodes, the CLI and muster-sync in Debian 13, and in a root without any library or
 shell. They use TLS, and find each other through a name server. `tests/run archive` provides the namespaces."""
+import hashlib
 import json
 import os
 import re
@@ -14,12 +15,23 @@ from unittest import mock
 
 import archives  # also adds the other folders of tests to the path
 import cluster
+import hardening
 import musterd
 import roots
 from archives import NATIVE, PROGRAMS, ROOT, output_of, run
 from consul_calls import Consul, consul_port
 from credentials import LOOPBACK, Credentials
 from roots import HOST, NOBODY
+from servers import CACHE
+
+VALIDATE = """import sys
+from cyclonedx.schema import SchemaVersion
+from cyclonedx.validation.json import JsonStrictValidator
+from packageurl import PackageURL
+print(JsonStrictValidator(SchemaVersion.V1_5).validate_str(sys.argv[1]) or "valid")
+for url in sys.argv[2:]:
+    assert PackageURL.from_string(url).to_string() == url, url
+"""
 
 
 class Contents(unittest.TestCase):
@@ -46,6 +58,39 @@ class Contents(unittest.TestCase):
             for name in re.findall(r"/usr/share/(common-licenses/[\w.-]*\w)", licence):
                 self.assertTrue((self.top / "licenses" / name).is_file(), f"{package} refers to {name}")
         self.assertEqual((self.top / "LICENSE").read_bytes(), (ROOT / "LICENSE").read_bytes())
+
+    def bill(self):
+        return json.loads((self.top / "sbom.cdx.json").read_text())
+
+    def test_the_library_of_cyclonedx_accepts_the_bill_of_materials(self):
+        def verdict(bill):
+            urls = [one["purl"] for one in bill["components"] if "purl" in one]
+            return output_of(CACHE / "cyclonedx/bin/python", "-c", VALIDATE, json.dumps(bill), *urls)
+        self.assertEqual(verdict(self.bill()), "valid\n")
+        self.assertIn("'name' is a required property", verdict({**self.bill(), "components": [{"type": "library"}]}))
+
+    def test_the_bill_has_the_checksum_of_each_program_and_library(self):
+        owners = [self.bill()["metadata"]["component"], *self.bill()["components"]]
+        listed = {file["name"]: file["hashes"][0]["content"] for one in owners for file in one.get("components", [])}
+        files = [file for name in ("bin", "lib", "libexec") for file in (self.top / name).iterdir() if file.is_file()]
+        self.assertEqual(listed, {str(file.relative_to(self.top)): hashlib.sha256(file.read_bytes()).hexdigest()
+                                  for file in files})
+
+    def test_the_bill_has_the_versions_of_what_is_bundled_or_compiled_in(self):
+        listed = {one["name"]: one["version"] for one in self.bill()["components"] if one["type"] == "library"}
+        rows = [line.split() for line in (self.top / "LIBRARIES").read_text().splitlines()[1:]]
+        self.assertEqual(listed, {package: version for _, package, version, _ in rows})
+        for name in ("libboost", "libcli11-dev", "libprotozero-dev", "libtomlplusplus-dev", "libfmt-dev", "libstdc++-",
+                     "libzookeeper-mt2"):
+            self.assertTrue(any(package.startswith(name) for package in listed), name)
+        self.assertEqual([package for package in listed if "catch2" in package or "linux-libc" in package], [])
+        if self.architecture == NATIVE:
+            self.assertEqual(listed["libssl-dev"], output_of("dpkg-query", "-Wf${Version}", "libssl-dev"))
+
+    def test_each_program_is_hardened(self):
+        for program in PROGRAMS:
+            self.assertEqual(hardening.missing_in(self.top / "libexec" / program), [], program)
+            self.assertEqual(hardening.missing_in_layout(self.top / "bin" / program), [], program)
 
     def test_each_program_has_the_version_in_the_name(self):
         for program in PROGRAMS:

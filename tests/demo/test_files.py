@@ -233,7 +233,7 @@ class Images(unittest.TestCase):
                     else:
                         os.makedirs(os.path.join(folder, target), exist_ok=True)
                         shutil.copy(ROOT / source, os.path.join(folder, target))
-            configure = 'source deploy/release.sh && configure_build . build --preset programs'  # as deploy/package does
+            configure = 'source deploy/release.sh && configure_build . build --preset shipped'  # as deploy/package does
             configured = subprocess.run(["bash", "-c", configure], cwd=folder, capture_output=True, text=True, check=False)
             self.assertEqual(configured.returncode, 0, configured.stderr)
             script = Path(folder, "build/deploy/cmake_install.cmake").read_text(encoding="utf-8")

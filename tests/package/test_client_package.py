@@ -2,12 +2,17 @@
 """Goal: after `deploy/package --client` and apt-get, the examples in docs/clients/cpp.md work as they are.
 Method: dpkg installs the packages in a copy of this system, which also runs the daemon. The exit code is as in
 test_package.py."""
+import subprocess
 import sys
+import tempfile
 import unittest
+from pathlib import Path
 
 import packages
 from system import System, why_impossible
 from thin_clients import languages
+
+import hardening  # isort: skip; the import of system has set the path
 
 
 def made(name):
@@ -33,6 +38,15 @@ class ClientPackages(unittest.TestCase):
     def test_the_library_for_programs_in_c_has_no_files_for_compilers(self):
         files = [path for path in packages.listing(made("libmuster0")) if not path.endswith("/")]
         self.assertEqual([path for path in files if "/doc/" not in path and "libmuster.so.0" not in path], [])
+
+    def test_the_shared_library_is_hardened_and_the_static_one_is_for_any_compiler(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for name in ("libmuster0", "libmuster-dev"):
+            subprocess.run(["dpkg-deb", "--extract", made(name), folder], check=True)
+        self.assertEqual(hardening.missing_in(next(folder.rglob("libmuster.so.0"))), [])
+        sections = hardening.read_elf(next(folder.rglob("*.a")), "--sections")
+        self.assertIn(".text", sections)
+        self.assertNotIn(".gnu.lto_", sections)
 
     def test_the_examples_of_the_readme_work(self):
         system = System(systemd=False)

@@ -3,7 +3,7 @@
 
 # shellcheck shell=bash
 # build_commit COMMIT [BUILD_TYPE [FOLDER]]: builds its daemon below FOLDER, unless it is there, and prints the path. The
-# type is Release, or None, which does not optimise and takes half the time.
+# type is Release, as it is shipped, or None, which does not optimise and takes half the time.
 build_commit() (
   type=${2:-Release}
   install_packages git "${build_packages[@]:?}" >&2 || exit 1
@@ -18,8 +18,11 @@ build_commit() (
     echo "Building the daemon of $1 in ${folder#"$root"/}" >&2
     mkdir -p "$folder/source"
     git -C "$root" archive "$hash" | tar -x -C "$folder/source" || exit 1
+    options=()
+    # Earlier commits have shipped their plain release build.
+    if [ "$type" = Release ] && grep -qs '"shipped"' "$folder/source/CMakePresets.json"; then options=(--preset shipped); fi
     # ccache finds the objects of another checkout only if the build lies within the sources.
-    (configure_build "$folder/source" "$folder/source/build" -DCMAKE_BUILD_TYPE="$type" -DMUSTER_TESTS=OFF \
+    (configure_build "$folder/source" "$folder/source/build" "${options[@]}" -DCMAKE_BUILD_TYPE="$type" -DMUSTER_TESTS=OFF \
       -DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DMUSTER_WERROR=OFF &&
       compile "$folder/source" "$folder/source/build" musterd) >&2 || exit 1
     mv "$folder/source/build/bin/musterd" "$folder/musterd" || exit 1

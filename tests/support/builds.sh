@@ -25,10 +25,11 @@ build() (
 targets_of_build() {
   case "$1" in
     release | asan) echo functional all_programs ;;
+    shipped) echo musterd muster_cli muster_c muster_sync muster_launcher ;;
     tsan) echo threads ;;
     fuzz) echo fuzzers ;;
     *)
-      echo "There is no build '$1'. The builds are release, asan, tsan and fuzz." >&2
+      echo "There is no build '$1'. The builds are release, shipped, asan, tsan and fuzz." >&2
       return 2
       ;;
   esac

@@ -101,6 +101,12 @@ run_package() {
   install_packages etcd-server etcd-client "${sync_packages[@]}"
   step "package build" deploy/package
   step "package install" python3 tests/package/test_package.py
+  step "watchdog" python3 tests/package/test_watchdog.py
+  local suite
+  # The other sets run the quick build. These suites cover what another optimiser is most likely to change.
+  for suite in replay.py native_api/test_native.py operation/test_memory.py; do
+    step "shipped ${suite##*/}" env MUSTERD="$root/build/shipped/bin/musterd" python3 "tests/functional/$suite"
+  done
   step "client package build" deploy/package --client
   step "client package install" python3 tests/package/test_client_package.py
   step "sync package build" deploy/package --sync
@@ -108,10 +114,17 @@ run_package() {
   finish package
 }
 
+need_sbom_validator() {
+  # shellcheck source=needs.sh
+  source "$root/tests/support/needs.sh"
+  need_venv tests/archive/requirements.txt cyclonedx
+}
+
 run_archive() {
   install_test_packages "${archive_test_packages[@]}" "${package_packages[@]}" "${sync_packages[@]}"
   local apart=(unshare --mount --pid --kill-child --mount-proc tests/support/isolated) why
   why="$("${apart[@]}" true 2>&1)" || cannot_run archive "$why. It needs root and namespaces."
+  need_sbom_validator
   step "archive build" deploy/package --archive
   step "Debian 13" tests/archive/debian-13 "$root/build/archive/debian-13"
   [ "$failures_total" != 0 ] || step "archive" "${apart[@]}" python3 -B tests/archive/test_archive.py
@@ -123,6 +136,7 @@ run_arm64() {
   install_test_packages "${arm64_test_packages[@]}" "${arm64_packages[@]}" "${package_packages[@]}" "${sync_packages[@]}"
   local emulated=(tests/archive/with-arm64 tests/support/isolated) why
   why="$("${emulated[@]}" true 2>&1)" || cannot_run arm64 "$why. It needs user namespaces and Linux 6.7."
+  need_sbom_validator
   # shellcheck source=../../deploy/archive/arm64.sh
   source deploy/archive/arm64.sh
   step "archive build" deploy/package --archive

@@ -16,7 +16,7 @@ import population as people
 from credentials import Authority
 from servers import Process, free_port
 
-PROGRAMS = ROOT / "build" / "release" / "tests" / "bench" / "libraries"
+PROGRAMS = ROOT / "build" / "shipped-bench" / "tests" / "bench" / "libraries"
 
 
 class EmptyServer(Process):
