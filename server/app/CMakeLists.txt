@@ -120,6 +120,4 @@ target_link_libraries(musterd PRIVATE muster_app)
 if(NOT MUSTER_SANITIZE)  # the sanitizers have allocation functions of their own
   target_sources(musterd PRIVATE operator_new.cpp)
 endif()
-# What the linker fills in is read-only once the program runs.
-target_link_options(musterd PRIVATE -Wl,-z,relro,-z,now)
 set_target_properties(musterd PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
