@@ -20,6 +20,7 @@ MYPY_LINE = re.compile(r"^(.+?):(\d+): error: (.*)$", re.MULTILINE)
 GO_LINE = re.compile(r"^(?:vet: )?(.+?\.go):(\d+):\d+: (.*)$", re.MULTILINE)
 CHECKSTYLE_LINE = re.compile(r"^\[ERROR\] (.+?):(\d+):(?:\d+:)? (.*)$", re.MULTILINE)
 RUST_LINE = re.compile(r"^(.+?\.rs):(\d+):\d+: (.*)$", re.MULTILINE)
+ACTIONLINT_LINE = re.compile(r"^(.+?\.ya?ml):(\d+):\d+: (.*)$", re.MULTILINE)
 TSC_LINE = re.compile(r"^(\S.*?)\((\d+),\d+\): error (.*(?:\n .*)*)", re.MULTILINE)
 
 
@@ -181,6 +182,11 @@ def go_vet(root, _build, paths):
 def checkstyle(root, _build, paths):
     command = ["checkstyle", "-c", tools.HERE / "checkstyle.xml", *paths]
     return only_in(paths, parse(tools.execute(command, root, range(256)), CHECKSTYLE_LINE, root))
+
+
+def actionlint(root, _build, paths):
+    command = [tools.actionlint(), "-oneline", "-no-color", *paths]
+    return only_in(paths, parse(tools.execute(command, root, (0, 1)), ACTIONLINT_LINE, root))
 
 
 def clippy(root, _build, paths):

@@ -21,6 +21,7 @@ SUFFIXES = {
     "Rust": (".rs",),
 }
 INTERPRETERS = {"Python": r"\bpython[\d.]*\b", "JavaScript": r"\bnode(js)?\b"}
+WORKFLOW_PATH = re.compile(r"\.github/workflows/[^/]+\.ya?ml")
 TEST_PATH = re.compile(r"(^|/)(tests?|testdata)/|^client/[^/]+/test[^/]*/|(^|/)test_[^/]*$|[._]test\.[^/]+$")
 
 
@@ -48,6 +49,8 @@ def find(root, build):
 
 
 def language(root, path):
+    if WORKFLOW_PATH.fullmatch(path):
+        return "workflow"
     for name, suffixes in SUFFIXES.items():
         if path.endswith(suffixes):
             return name

@@ -28,6 +28,7 @@ CHECKS = (
     Check("eslint", checks.eslint, ("JavaScript",)),
     Check("tsc", checks.tsc, ("JavaScript", "TypeScript"), covers_tests=False),
     Check("checkstyle", checks.checkstyle, ("Java",)),
+    Check("actionlint", checks.actionlint, ("workflow",)),
     Check("go vet", checks.go_vet, ("Go",), is_slow=True),
     Check("clippy", checks.clippy, ("Rust",), is_slow=True),
     Check("clang-tidy", checks.clang_tidy, ("C++",), is_slow=True, run_full=whole_daemon.clang_tidy),

@@ -23,6 +23,7 @@ JAVASCRIPT = "debugger;\n/** @type {number} */ export const count = 'one';\n"
 CPP = "inline int* NAME() { return 0; }\n"
 GO = 'package app\n\nimport "fmt"\n\nfunc NAME() { fmt.Printf("%d", "one") }\n'
 JAVA = "import java.util.List;\nclass Sample {}\n"
+WORKFLOW = "on: push\njobs:\n  test:\n    runs-on: ubuntu-24.04\n    steps:\n      - run: echo ${{ github.nothing }}\n"
 RUST = {"crate/Cargo.toml": '[package]\nname = "sample"\nversion = "0.0.0"\n',
         "crate/Cargo.lock": 'version = 3\n\n[[package]]\nname = "sample"\nversion = "0.0.0"\n',
         "crate/src/main.rs": "fn main() {\n    return;\n}\n"}
@@ -102,7 +103,7 @@ class Faults(unittest.TestCase):
                    "app/node-script": "#!/usr/bin/env node\n" + JAVASCRIPT + "export * from './old.mjs';\n"}
         new = {**faulty("app/fresh"), **faulty("tests/sample"), **scripts, **IMPORTERS, **RUST,
                "go/fresh.go": GO.replace("NAME", "Fresh"), "go/untidy.go": "package  app\n", "app/Fresh.java": JAVA,
-               "tests/compatibility/clients/0123abc/recorded.py": PYTHON}
+               "tests/compatibility/clients/0123abc/recorded.py": PYTHON, ".github/workflows/fresh.yml": WORKFLOW}
         old = {**faulty("app/old"), "go/go.mod": "module app\n", "go/old.go": GO.replace("NAME", "Old"),
                "app/old.java": JAVA, "app/includer.cpp": '#include "app/fresh.hpp"\n'}
         cls.code, cls.output = lint(new, old, faulty("app/moved"))
@@ -120,7 +121,8 @@ class Faults(unittest.TestCase):
         self.assert_reported("go/untidy.go", 1, "gofmt")
         self.assert_reported("app/Fresh.java", 1, "UnusedImports")
         self.assert_reported("crate/src/main.rs", 2, "return")
-        self.assertTrue(self.output.endswith("\n1 passed, 8 failed\n"), self.output)
+        self.assert_reported(".github/workflows/fresh.yml", 6, "nothing")
+        self.assertTrue(self.output.endswith("\n1 passed, 9 failed\n"), self.output)
         self.assertEqual(self.code, 1)
 
     def test_a_header_that_only_an_old_source_includes_is_checked(self):
@@ -150,7 +152,7 @@ class Verdicts(unittest.TestCase):
 
     def test_a_check_without_files_says_so_and_is_not_counted(self):
         code, output = lint({}, faulty("app/old"))
-        self.assertEqual((code, output.count(": no files"), output.splitlines()[-1]), (0, 8, "1 passed, 0 failed"))
+        self.assertEqual((code, output.count(": no files"), output.splitlines()[-1]), (0, 9, "1 passed, 0 failed"))
 
     def test_a_missing_or_crashing_tool_fails(self):
         for ending in (None, "exit 1", "kill -KILL $$"):

@@ -1,4 +1,4 @@
-"""Runs the tools, and installs the pinned ones from PyPI and npm on first use."""
+"""Runs the tools, and installs the pinned ones from PyPI, npm and conda-forge on first use."""
 import shutil
 import subprocess
 import sys
@@ -63,6 +63,15 @@ def node_modules():
         ["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"],
     ])
     return folder / "node_modules"
+
+
+def actionlint():
+    folder = INSTALLED / "conda"
+    install(folder, ["conda.txt"], "", [
+        ["micromamba", "create", "--quiet", "--yes", "--prefix", folder / "tools", "--override-channels",
+         "--channel", "conda-forge", "--file", "conda.txt"],
+    ])
+    return folder / "tools" / "bin" / "actionlint"
 
 
 def install(folder, manifests, interpreter_version, commands):
