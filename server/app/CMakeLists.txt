@@ -56,7 +56,9 @@ target_sources(muster_app PRIVATE
   process/host_addresses.cpp
   process/log.cpp
   process/loop_watch.cpp
+  process/notify_socket.cpp
   process/process.cpp
+  process/service_manager.cpp
   process/signals.cpp
   registry/checked_instances.cpp
   registry/durable_store.cpp
@@ -119,6 +121,4 @@ target_link_libraries(musterd PRIVATE muster_app)
 if(NOT MUSTER_SANITIZE)  # the sanitizers have allocation functions of their own
   target_sources(musterd PRIVATE operator_new.cpp)
 endif()
-# What the linker fills in is read-only once the program runs.
-target_link_options(musterd PRIVATE -Wl,-z,relro,-z,now)
 set_target_properties(musterd PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
