@@ -94,6 +94,8 @@ constexpr Key table[] = {
     key<&S::cluster, &Cluster::accepted_secret>("cluster.accepted_secret", yes, {0, 1024}, refuse_secret, Shown::no),
     key<&S::cluster, &Cluster::accepted_secret_file>("cluster.accepted_secret_file", yes, {0, path_bytes},
                                                      refuse_control),
+    cluster_wide(key<&S::cluster, &Cluster::allow>("cluster.allow", yes, {0, 64}, refuse_network),
+                 InCluster::equal_and_known),
     key<&S::cluster, &Cluster::advertise_url>("cluster.advertise_url", no, {0, 300}, refuse_node_url),
     key<&S::cluster, &Cluster::wait_for_data>("cluster.wait_for_data", yes, {}),
 
@@ -150,6 +152,10 @@ constexpr Key table[] = {
 
     cluster_wide(key<&S::checks, &Checks::allow>("checks.allow", yes, {0, 64}, refuse_network)),
     cluster_wide(key<&S::checks, &Checks::hide_succeeded>("checks.hide_succeeded", yes, {})),
+    // Nodes compare whether it is set.
+    key<&S::checks, &Checks::ca_file>("checks.ca_file", no, {0, path_bytes}, refuse_control),
+    key<&S::checks, &Checks::certificate_file>("checks.certificate_file", no, {0, path_bytes}, refuse_control),
+    key<&S::checks, &Checks::key_file>("checks.key_file", no, {0, path_bytes}, refuse_control),
 
     cluster_wide(key<&S::retention, &Retention::tombstone>("retention.tombstone_s", yes, {60, 7 * day_s})),
     key<&S::retention, &Retention::change>("retention.change_s", yes, {1, day_s}),

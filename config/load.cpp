@@ -268,6 +268,8 @@ class Loader {
     const Tls& tls = loaded_.settings.tls;
     if (tls.certificate_file.empty() != tls.key_file.empty())
       problems_.push_back(pair("tls.certificate_file", "tls.key_file") + ": set both, or none");
+    if (const Checks& checks = loaded_.settings.checks; checks.certificate_file.empty() != checks.key_file.empty())
+      problems_.push_back(pair("checks.certificate_file", "checks.key_file") + ": set both, or none");
     if (!tls.client_ca_file.empty() && tls.certificate_file.empty())
       problems_.push_back(pair("tls.client_ca_file", "tls.certificate_file") +
                           ": client certificates need TLS; set both");

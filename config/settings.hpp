@@ -22,6 +22,7 @@ struct Cluster {
   std::string secret_file;
   std::string accepted_secret;
   std::string accepted_secret_file;
+  std::vector<std::string> allow;
   std::string advertise_url;
   bool wait_for_data = true;
 };
@@ -91,6 +92,9 @@ struct CrashDetection {
 struct Checks {
   std::vector<std::string> allow;
   bool hide_succeeded = false;
+  std::string ca_file;
+  std::string certificate_file;
+  std::string key_file;
 };
 
 struct Limits {

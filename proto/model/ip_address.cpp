@@ -69,4 +69,22 @@ std::optional<IpNetwork> parse_ip_network(std::string_view text) {
   return IpNetwork{*first, *bits + (v4 ? mapped_bits : 0)};
 }
 
+std::string to_string(const IpNetwork& network) {
+  IpAddress first = network.first;
+  if (network.prefix_bits == 128) return to_string(first);
+  const unsigned whole = network.prefix_bits / 8;
+  first.bytes[whole] &= static_cast<std::uint8_t>(0xff00U >> (network.prefix_bits % 8));
+  std::fill(first.bytes.begin() + whole + 1, first.bytes.end(), 0);
+  return to_string(first) + "/" + std::to_string(network.prefix_bits - (is_v4(first) ? mapped_bits : 0));
+}
+
+bool is_within(std::string_view address, std::span<const IpNetwork> networks) {
+  const auto parsed = parse_ip_address(address.substr(0, address.find('%')));
+  if (!parsed) return false;
+  const unsigned bits_min = is_v4(*parsed) ? mapped_bits : 0;
+  return std::ranges::any_of(networks, [&, ip = *parsed](const IpNetwork& network) {
+    return network.prefix_bits >= bits_min && network.contains(ip);
+  });
+}
+
 }  // namespace muster::model

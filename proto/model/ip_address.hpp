@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -45,5 +46,12 @@ struct IpNetwork {
 
 /// Reads "10.0.0.0/8", "2001:db8::/32", or one address. Returns nothing for other texts.
 std::optional<IpNetwork> parse_ip_network(std::string_view text);
+
+/// Writes the same text for all spellings of a network: "10.0.0.0/8", or "10.0.0.7" for one address.
+std::string to_string(const IpNetwork& network);
+
+/// Whether `address` is an IP address within one of the networks. It may have a scope id. A network of IPv6, even ::/0,
+/// has no IPv4 address.
+bool is_within(std::string_view address, std::span<const IpNetwork> networks);
 
 }  // namespace muster::model

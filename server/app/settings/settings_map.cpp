@@ -8,13 +8,6 @@
 namespace muster::app {
 namespace {
 
-std::vector<model::IpNetwork> networks(const std::vector<std::string>& texts) {
-  std::vector<model::IpNetwork> out;
-  for (const std::string& text : texts)
-    if (const auto network = model::parse_ip_network(text)) out.push_back(*network);
-  return out;
-}
-
 api::Matching pattern_matching(const config::Settings& settings) {
   const std::string& wanted = settings.access.pattern_matching;
   const bool has_such_names =
@@ -23,6 +16,13 @@ api::Matching pattern_matching(const config::Settings& settings) {
 }
 
 }  // namespace
+
+std::vector<model::IpNetwork> networks(const std::vector<std::string>& texts) {
+  std::vector<model::IpNetwork> out;
+  for (const std::string& text : texts)
+    if (const auto network = model::parse_ip_network(text)) out.push_back(*network);
+  return out;
+}
 
 core::Settings core_settings(const config::Settings& settings, model::Origin origin) {
   core::Settings out;
@@ -111,6 +111,7 @@ api::v1::Settings v1_settings(const config::Settings& settings) {
   out.renew_batch_max = settings.v1.renew_batch;
   out.reason_bytes_max = settings.v1.reason_bytes;
   out.checks_allow = networks(settings.checks.allow);
+  out.can_verify_checks = !settings.checks.ca_file.empty();
   out.watch.watchers_max = settings.v1.watchers;
   out.watch.per_identity_max = settings.v1.watchers_per_identity;
   out.watch.services_max = settings.v1.watched_services;
@@ -128,6 +129,7 @@ api::AccessSettings access_settings(const config::Settings& settings) {
   out.per_second = {rates.heartbeats_per_second, rates.writes_per_second, rates.reads_per_second,
                     rates.full_reads_per_second};
   out.limit_without_tokens = rates.without_tokens;
+  out.trusted_proxies = networks(settings.http.trusted_proxies);
   return out;
 }
 

@@ -8,6 +8,7 @@
 // Converts the configuration to the settings of each folder. Only `app` depends on `config`.
 namespace muster::app {
 
+std::vector<model::IpNetwork> networks(const std::vector<std::string>& texts);
 core::Settings core_settings(const config::Settings& settings, model::Origin origin);
 /// Returns the largest limits that the configuration allows. They apply to messages of peers and to snapshots, since
 /// nodes with different limits must still have the same registry.
