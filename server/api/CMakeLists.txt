@@ -9,6 +9,8 @@ target_sources(muster_api PRIVATE
   access/registration_paths.cpp
   access/request_filter.cpp
   access/taken_names.cpp
+  access/token_limits.cpp
+  access/token_use.cpp
   access/tokens.cpp
   common/aliases.cpp
   common/api_memory.cpp

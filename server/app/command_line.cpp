@@ -120,6 +120,17 @@ void define_token_new(CLI::App& token, NewToken& wanted) {
       ->delimiter(',')
       ->allow_extra_args(false)
       ->required();
+  const auto refuse_empty = [](const std::string& text) {
+    return std::string(text.empty() ? "its value is empty" : "");
+  };
+  command.add_option("--expires", wanted.expires, "When the token ends: 90d, 12h, 2030-06-30 or 2030-06-30T12:00:00Z")
+      ->type_name("WHEN")
+      ->check(refuse_empty);
+  command.add_option("--from", wanted.networks, "A network from which the token is valid; repeat it for each")
+      ->type_name("NETWORK")
+      ->delimiter(',')
+      ->allow_extra_args(false)
+      ->check(refuse_empty);
   command.add_option("--file", wanted.file, "Append the line to this file, and print only the token")
       ->type_name("FILE");
 }
@@ -129,6 +140,7 @@ const CLI::App& define_token(CLI::App& app, NewToken& wanted, Revocation& revoca
   token.footer(
       "Examples:\n"
       "  musterd token new shop --role read --role 'register:shop-*' --file tokens\n"
+      "  musterd token new alice --role read --expires 90d --from 10.0.0.0/8 --file tokens\n"
       "  musterd token revoke shop --file tokens");
   define_token_new(token, wanted);
   CLI::App& list = *token.add_subcommand("list", "Print the names, ids and roles in a tokens file");

@@ -2,9 +2,13 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <cstdio>
+#include <optional>
 
 #include "config/printable.hpp"
+#include "proto/model/number.hpp"
+#include "proto/model/text_file.hpp"
 #include "proto/v1/json_writer.hpp"
 #include "server/app/events/notes.hpp"
 #include "server/app/process/clock.hpp"
@@ -26,6 +30,42 @@ ExitCode no_token(const std::string& problem) {
 std::string id_of_token(const TokenLine& line) {
   constexpr std::size_t digits = 12;
   return line.proof.starts_with("cert:") ? line.proof : line.proof.substr(line.proof.find(':') + 1, digits);
+}
+
+/// Reads a date, a time, or a duration from now such as "90d".
+std::optional<core::WallMs> expiry_of_argument(std::string_view text, core::WallMs now_ms) {
+  using std::chrono::milliseconds;
+  constexpr std::array<std::pair<char, milliseconds>, 4> units{{{'d', std::chrono::days(1)},
+                                                                {'h', std::chrono::hours(1)},
+                                                                {'m', std::chrono::minutes(1)},
+                                                                {'s', std::chrono::seconds(1)}}};
+  for (const auto& [letter, unit] : units)
+    if (const auto count = model::parse_number<std::uint32_t>(text.substr(0, text.size() - 1));
+        count && text.ends_with(letter))
+      return now_ms + *count * unit.count();
+  return api::read_token_expiry(text);
+}
+
+/// Returns the limits, or what is wrong with their arguments.
+std::variant<api::TokenLimits, std::string> limits_of(const NewToken& wanted) {
+  api::TokenLimits out;
+  if (!wanted.expires.empty()) {
+    const core::WallMs now_ms = Clock::wall_ms();
+    out.expires_ms = expiry_of_argument(wanted.expires, now_ms);
+    if (!out.expires_ms)
+      return "--expires must be a duration such as 90d or 12h, a date such as 2030-06-30, or a time such as "
+             "2030-06-30T12:00:00Z";
+    if (out.has_expired(now_ms))
+      return "--expires must lie in the future; a date means the beginning of that day in UTC";
+  }
+  for (const std::string& text : wanted.networks) {
+    const auto network = model::parse_ip_network(model::without_blanks(text));
+    if (!network) return "each --from must be an IP address or a network, such as 10.0.0.0/8";
+    out.networks.push_back(*network);
+  }
+  if (out.networks.size() > api::TokenLimits::networks_max)
+    return "--from may name at most " + std::to_string(api::TokenLimits::networks_max) + " networks";
+  return out;
 }
 
 /// A new token replaces none, so an earlier one with wider roles would stay valid unnoticed.
@@ -59,6 +99,9 @@ ExitCode make_token(const NewToken& wanted) {
   const std::string token = api::new_token();
   std::string line = wanted.name + ' ' + api::token_hash(token);
   for (const std::string& role : wanted.roles) line += ' ' + role;
+  const auto limits = limits_of(wanted);
+  if (const auto* problem = std::get_if<std::string>(&limits)) return no_token(*problem);
+  for (const std::string& limit : std::get<api::TokenLimits>(limits).texts()) line += ' ' + limit;
   const auto parsed = api::Tokens::parse(line);
   // A # or a line end would make the file say something else than the arguments.
   if (line.find_first_of("#\r\n") != std::string::npos || std::holds_alternative<std::string>(parsed))
@@ -88,7 +131,8 @@ ExitCode list_tokens(const std::string& file) {
   std::vector<std::array<std::string, columns>> rows{{"NAME", "ID", "ROLES", "COMMENT"}};
   for (const TokenLine& line : std::get<TokenLines>(read)) {
     std::string roles;
-    for (const std::string& role : line.identity.roles.texts()) roles.append(roles.empty() ? "" : ",").append(role);
+    for (const auto& words : {line.identity.roles.texts(), line.identity.limits.texts()})
+      for (const std::string& word : words) roles.append(roles.empty() ? "" : ",").append(word);
     rows.push_back({line.identity.name, id_of_token(line), roles, line.comment});
   }
   std::array<std::size_t, columns> widths{};

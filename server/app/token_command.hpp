@@ -11,13 +11,15 @@ namespace muster::app {
 struct NewToken {
   std::string name;
   std::vector<std::string> roles;
+  std::string expires;  ///< a date, a time, or a duration from now; empty for never
+  std::vector<std::string> networks;
   std::string file;  ///< empty: print the line for the tokens file instead of appending it
 };
 
 /// Makes a token, and prints it to standard output. Explanations and errors go to standard error.
 ExitCode make_token(const NewToken& wanted);
 
-/// Prints the name, id, roles and comment of each line of a tokens file.
+/// Prints the name, id, roles, limits and comment of each line of a tokens file.
 ExitCode list_tokens(const std::string& file);
 
 /// The arguments of `musterd token revoke`.

@@ -8,6 +8,7 @@
 #include "proto/model/escape.hpp"
 #include "proto/model/ip_address.hpp"
 #include "proto/model/service_name.hpp"
+#include "proto/v1/json_writer.hpp"
 #include "server/api/access/registration_paths.hpp"
 #include "server/api/access/taken_names.hpp"
 #include "server/api/http/content.hpp"
@@ -19,12 +20,15 @@ namespace muster::api {
 /// request is compared with it.
 struct Login {
   std::string authorization;
-  bool bare = false;             ///< `authorization` is Request::token, not a header
-  std::uint64_t generation = 0;  ///< of the tokens that `identity` points into; 0 before the search
-  const Identity* identity = nullptr;
-  core::CallerPtr caller;      ///< as the last request had it
-  core::CallerPtr identified;  ///< the same with the name of the identity
-  bool counted = false;        ///< the request is in AccessCounts::anonymous
+  bool bare = false;                                   ///< `authorization` is Request::token, not a header
+  std::uint64_t generation = 0;                        ///< of the tokens that `line` points into; 0 before the search
+  const Identity* line = nullptr;                      ///< of the tokens file
+  const Identity* identity = nullptr;                  ///< the same, or null if a limit of that line refuses the client
+  RefusalReason limit = RefusalReason::expired_token;  ///< which one does
+  core::CallerPtr caller;                              ///< as the last request had it
+  core::CallerPtr identified;                          ///< the same with the name of `line`
+  TokenUse::Hold use;                                  ///< null unless the token can expire
+  bool counted = false;                                ///< the request is in AccessCounts::anonymous
 };
 
 namespace {
@@ -99,6 +103,17 @@ void Access::set_tokens(std::shared_ptr<const Tokens> tokens) {
   tokens_ = std::move(tokens);
   ++generation_;
   filters_.clear();
+  next_expiry_ = tokens_ ? tokens_->next_expiry(sources_.wall_ms()) : std::nullopt;
+}
+
+bool Access::pass_time() {
+  if (!tokens_) return false;
+  const core::WallMs now_ms = sources_.wall_ms();
+  token_use_.review(*tokens_, now_ms);
+  const std::optional<core::WallMs> next = tokens_->next_expiry(now_ms);
+  if (std::exchange(next_expiry_, next) == next) return false;
+  ++generation_;
+  return true;
 }
 
 std::optional<Problem> Access::admit(Request& request, Role role, Traffic traffic, Overload overload) {
@@ -195,9 +210,14 @@ bool Access::author_may_change(std::string_view author, std::string_view service
   const auto may_change = [&](const Roles& roles) {
     return roles.allow(Role::register_or_operate, service, settings_.matching);
   };
-  return !tokens_ || may_change(settings_.anonymous) ||
-         (is_known_author(author) &&
-          std::ranges::all_of(tokens_->roles_named(core::name_of_author(author)), may_change));
+  if (!tokens_ || may_change(settings_.anonymous)) return true;
+  bool has_valid_token = false;
+  for (const Identity& line : tokens_->named(core::name_of_author(author))) {
+    if (line.limits.has_expired(sources_.wall_ms())) continue;
+    if (!may_change(line.roles)) return false;
+    has_valid_token = true;
+  }
+  return has_valid_token;
 }
 
 std::vector<std::string> Access::authors_of(std::string_view service) const {
@@ -214,18 +234,19 @@ bool Access::may_pass_on(std::string_view source, std::string_view target) const
   if (!tokens_ || source == target || registers(settings_.anonymous, target)) return true;
   return !registers(settings_.anonymous, source) &&
          std::ranges::none_of(tokens_->names(), [&](const std::string& name) {
-           return std::ranges::any_of(tokens_->roles_named(name), [&](const Roles& roles) {
-             return registers(roles, source) && !registers(roles, target);
+           return std::ranges::any_of(tokens_->named(name), [&](const Identity& line) {
+             return registers(line.roles, source) && !registers(line.roles, target);
            });
          });
 }
 
 bool Access::is_known_author(std::string_view author) const {
-  return tokens_ && !tokens_->roles_named(core::name_of_author(author)).empty();
+  return tokens_ && !tokens_->named(core::name_of_author(author)).empty();
 }
 
 bool Access::will_have_role(Request head, Role role) {
   if (settings_.require_certificate && !head.connection->certificate_names) return false;
+  head.caller = client_of(head);
   if (tokens_) authenticate(head);
   return has_role(head, role, {});
 }
@@ -237,7 +258,9 @@ std::optional<Problem> Access::describe(const Request& request, Standing& out) {
   out.matching = settings_.matching;
   const Identity* const identity = tokens_ ? identity_of(connection) : nullptr;
   const bool has_token = tokens_ && !connection.login->authorization.empty();
-  if (has_token && !identity) return refuse(request, Role::read, {}, /*may_ask_to_wait=*/true);
+  if (tokens_ && !identity && (has_token || connection.login->line))
+    return refuse(request, Role::read, {}, /*may_ask_to_wait=*/true);
+  if (identity) out.limits = identity->limits;
   if (identity) out.authenticated_by = has_token ? "token" : "certificate";
   for (const Role role : {Role::read_all, Role::operate_all})
     if (has_role(request, role, {})) out.roles.push_back(role_text(role));
@@ -278,28 +301,56 @@ void Access::authenticate(Request& request) {
     login->bare = bare;
   }
   login->counted = false;
-  const Identity* const identity = identity_of(*request.connection);
-  if (!identity) return;
-  if (login->caller != request.caller) {
-    auto identified = std::make_shared<core::Caller>(*request.caller);
-    identified->identity = identity->name;
-    login->caller = request.caller;
-    login->identified = std::move(identified);
+  // Only a token that can expire costs each request a look at the clock.
+  if (login->caller != request.caller || login->generation != generation_ || login->use) {
+    if (std::exchange(login->caller, request.caller) != request.caller) login->identified = nullptr;
+    identify(*request.connection);
   }
-  request.caller = login->identified;
+  if (login->identity) request.caller = login->identified;
+}
+
+/// Finds the line for the last request of the connection, and applies its limits.
+void Access::identify(Connection& connection) {
+  Login& login = *connection.login;
+  if (std::exchange(login.generation, generation_) != generation_) {
+    const bool by_certificate = login.authorization.empty() && connection.certificate_names;
+    login.line = by_certificate ? tokens_->find_certificate(*connection.certificate_names)
+                                : tokens_->find_token(login.bare ? login.authorization : token_in(login.authorization));
+    login.identified = nullptr;
+  }
+  login.identity = nullptr;
+  login.use = nullptr;
+  if (!login.line) return;
+  const core::Caller& caller = *login.caller;
+  if (!login.identified) {
+    auto identified = std::make_shared<core::Caller>(caller);
+    identified->identity = login.line->name;
+    login.identified = std::move(identified);
+  }
+  const TokenLimits& limits = login.line->limits;
+  // A proxy within the networks says nothing about the client that it hides.
+  if (!limits.networks.empty() && (caller.behind_proxy || !model::is_within(caller.address, limits.networks))) {
+    login.limit = RefusalReason::wrong_network;
+    return;
+  }
+  if (limits.expires_ms) {
+    const core::WallMs now_ms = sources_.wall_ms();
+    login.use = token_use_.note(*login.line, now_ms);
+    login.limit = RefusalReason::expired_token;
+    if (limits.has_expired(now_ms)) return;
+  }
+  login.identity = login.line;
 }
 
 const Identity* Access::identity_of(Connection& connection) {
   if (!connection.login) return nullptr;
-  Login& login = *connection.login;
-  if (login.generation == generation_) return login.identity;
-  const bool by_certificate = login.authorization.empty() && connection.certificate_names;
-  login.identity = by_certificate
-                       ? tokens_->find_certificate(*connection.certificate_names)
-                       : tokens_->find_token(login.bare ? login.authorization : token_in(login.authorization));
-  login.generation = generation_;
-  login.caller = nullptr;
-  return login.identity;
+  if (connection.login->generation != generation_) identify(connection);
+  return connection.login->identity;
+}
+
+core::CallerPtr Access::client_of(const Request& head) {
+  if (!head.caller || head.caller->through_proxy) return head.caller;
+  return client_addresses_.client_of(head, settings_.trusted_proxies);
 }
 
 bool Access::allows(Connection& connection, Role role, std::string_view service) {
@@ -330,6 +381,8 @@ Problem Access::refuse(const Request& request, const std::string& needed, bool m
     problem = forbidden("The identity " + login.identity->name + " lacks the role " + needed +
                         ". An operator can add it in the tokens file.");
     note_refusal(request, RefusalReason::missing_role, problem);
+  } else if (login.line) {
+    problem = refuse_by_limit(request);
   } else if (login.authorization.empty() && request.connection->certificate_names) {
     problem = unauthorized("The client certificate is valid, but no line of the tokens file matches it (" +
                            certificate_names_text(*request.connection->certificate_names) +
@@ -348,6 +401,27 @@ Problem Access::refuse(const Request& request, const std::string& needed, bool m
     if (!note_refusal(request, RefusalReason::unknown_token, problem) && may_ask_to_wait)
       return too_many_requests(problem.detail, "access.failures_per_minute");
   }
+  return problem;
+}
+
+Problem Access::refuse_by_limit(const Request& request) {
+  const Login& login = *request.connection->login;
+  const std::string& address = login.caller->address;
+  std::string detail =
+      (login.authorization.empty() ? "The line for the certificate of " : "The token of ") + login.line->name;
+  if (login.limit == RefusalReason::expired_token)
+    detail += " expired at " + muster::v1::rfc3339(login.line->limits.expires_ms.value_or(0)) +
+              ". Ask an operator for a new one.";
+  else if (login.caller->behind_proxy)
+    detail += " is valid only from some networks, and the proxy at " + address +
+              " hides the address of the client. It must be in http.trusted_proxies, and send Forwarded or "
+              "X-Forwarded-For.";
+  else
+    detail += " is not valid from the address " + address + ". An operator can add that network in the tokens file.";
+  Problem problem = unauthorized(std::move(detail));
+  Request of_identity = request;
+  of_identity.caller = login.identified;
+  note_refusal(of_identity, login.limit, problem);
   return problem;
 }
 
@@ -409,6 +483,7 @@ void Access::note_refused_request(const Request& request, const SettingRefusal& 
 
 void Access::note_refused_head(Request head, const SettingRefusal& refusal) {
   if (head.connection == nullptr || !head.caller) return;
+  head.caller = client_of(head);
   if (tokens_) authenticate(head);
   note_refused_request(head, refusal);
 }

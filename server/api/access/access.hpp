@@ -13,6 +13,7 @@
 #include "proto/model/instance.hpp"
 #include "proto/model/limits.hpp"
 #include "server/api/access/rate_limiter.hpp"
+#include "server/api/access/token_use.hpp"
 #include "server/api/access/tokens.hpp"
 #include "server/api/http/client_address.hpp"
 #include "server/api/http/http.hpp"
@@ -39,10 +40,13 @@ enum class RefusalReason : std::uint8_t {
   no_certificate,
   foreign_page,
   rate_limit,
-  unknown_certificate
+  unknown_certificate,
+  expired_token,
+  wrong_network
 };
-inline constexpr std::array<std::string_view, 7> refusal_names{
-    "no_token", "unknown_token", "missing_role", "no_certificate", "foreign_page", "rate_limit", "unknown_certificate"};
+inline constexpr std::array<std::string_view, 9> refusal_names{
+    "no_token",   "unknown_token",       "missing_role",  "no_certificate", "foreign_page",
+    "rate_limit", "unknown_certificate", "expired_token", "wrong_network"};
 
 struct AccessSettings {
   Roles anonymous;  ///< of clients without a valid token
@@ -51,6 +55,7 @@ struct AccessSettings {
   std::array<unsigned, traffic_names.size()> per_second{};  ///< for each identity, by Traffic; 0 means no limit
   bool limit_without_tokens = false;
   Matching matching = Matching::whole;  ///< for all APIs, since they share the services
+  std::vector<model::IpNetwork> trusted_proxies;
 };
 
 /// Counts since the start, for /metrics.
@@ -66,6 +71,7 @@ struct Standing {
   std::string_view authenticated_by;  ///< "token" or "certificate"; empty without an identity
   std::vector<std::string> roles;     ///< its own and the anonymous ones, as the tokens file has them
   Matching matching = Matching::whole;
+  TokenLimits limits;
 };
 
 /// A setting of this node does not allow a request.
@@ -93,6 +99,7 @@ class Access {
  public:
   struct Sources {
     std::function<core::Monotonic()> now = [] { return core::Monotonic{0}; };
+    std::function<core::WallMs()> wall_ms = [] { return core::WallMs{0}; };
     std::function<bool(const std::string& service)> has_instances = [](auto&&) { return false; };
     /// For the audit log. Above the limit for failures, `refused_again` is called instead.
     std::function<void(const Request&, RefusalReason, const Problem&)> refused = [](auto&&...) {};
@@ -110,6 +117,11 @@ class Access {
   void reconfigure(AccessSettings settings);
   /// The tokens apply from the next request on, also on open connections.
   void set_tokens(std::shared_ptr<const Tokens> tokens);
+  /// Call it about once a second while tokens can expire. Returns true if one has done so since the last call: then
+  /// check the open streams and connections again, as after set_tokens(). Requests do not depend on it.
+  bool pass_time();
+  bool has_expiring_tokens() const { return tokens_ && tokens_->has_expiries(); }
+  const TokenUse& token_use() const { return token_use_; }
 
   /// Returns why the request is refused, if it is. Adds the identity to `request.caller`, sets `request.may_read`, and
   /// marks the connection if the client is over a limit.
@@ -136,7 +148,7 @@ class Access {
   /// Like check_service(), but counts and reports nothing.
   bool has_role(const Request& request, Role role, std::string_view service);
   /// Whether the author of a stored write may change this service, by today's tokens. A record has only the author's
-  /// name, so every token of that name must allow it.
+  /// name, so every token of that name must allow it. One that has expired counts as revoked.
   bool author_may_change(std::string_view author, std::string_view service) const;
   /// All identities that may change this service. The empty one stands for clients without a token.
   std::vector<std::string> authors_of(std::string_view service) const;
@@ -146,7 +158,7 @@ class Access {
   /// Whether this author has the name of a token.
   bool is_known_author(std::string_view author) const;
   bool has_tokens() const { return tokens_ != nullptr; }
-  /// Call it after admit(). Refuses an unknown token, and a client that lacks a required certificate.
+  /// Call it after admit(). Refuses a token that is not valid, and a client that lacks a required certificate.
   std::optional<Problem> describe(const Request& request, Standing& out);
   /// Whether the last request of this connection would still be allowed to read, and the same services.
   bool may_still_read(Connection& connection);
@@ -165,10 +177,13 @@ class Access {
 
   /// Shared by all APIs.
   ClientAddresses& client_addresses() { return client_addresses_; }
+  /// The client of a request that RequestFilter may not have seen.
+  core::CallerPtr client_of(const Request& head);
   const AccessCounts& counts() const { return counts_; }
 
  private:
   void authenticate(Request& request);
+  void identify(Connection& connection);
   const Identity* identity_of(Connection& connection);
   bool allows(Connection& connection, Role role, std::string_view service);
   const ServiceFilter& readable_by(Connection& connection);
@@ -181,13 +196,16 @@ class Access {
   Problem refuse(const Request& request, Role role, std::string_view service, bool may_ask_to_wait);
   /// `needed` completes "lacks the role".
   Problem refuse(const Request& request, const std::string& needed, bool may_ask_to_wait = false);
+  Problem refuse_by_limit(const Request& request);
   Problem refuse_without_certificate(const Request& request);
   std::optional<Problem> limit_rate(const Request& request, Traffic traffic, Overload overload);
 
   AccessSettings settings_;
   Sources sources_;
   std::shared_ptr<const Tokens> tokens_;
-  std::uint64_t generation_ = 0;  ///< of the tokens
+  std::uint64_t generation_ = 0;  ///< changes with the tokens, and when one expires
+  std::optional<core::WallMs> next_expiry_;
+  TokenUse token_use_;
   std::array<RateLimiter, traffic_names.size()> rates_;
   std::map<const Identity*, ServiceFilter> filters_;  ///< of those who have read with these tokens and settings
   RateLimiter failures_;

@@ -91,11 +91,36 @@ std::string doubt_about_role(const std::string& token_name, const std::string& r
   return flaw != nullptr ? "the role " + role + " of " + token_name + " has " + flaw : "";
 }
 
+/// Reads the words of a line from the third on. Returns what is wrong, or an empty text.
+std::string read_roles_and_limits(const std::vector<std::string>& words, bool is_certificate, Identity& out) {
+  for (auto left = std::span(words).subspan(2); !left.empty();) {
+    if (TokenLimits::is_limit(left.front())) {
+      if (std::string problem = out.limits.take(left); !problem.empty()) return problem;
+    } else if (out.roles.add(left.front())) {
+      left = left.subspan(1);
+    } else {
+      return "word " + std::to_string(words.size() - left.size() + 1) + " is no role: each must be " +
+             std::string(role_forms) + ", or else a limit: expires:DATE or from:NETWORK" +
+             (is_certificate ? ". Put a name with blanks in quotes: cert:\"NAME\"" : "");
+    }
+  }
+  return out.roles.texts().empty() ? "it has limits, but no role" : "";
+}
+
+/// Whether a line has a word that is meant as a limit.
+bool has_limits(const std::string& text) {
+  std::istringstream lines{text};
+  for (std::string line; std::getline(lines, line);)
+    if (std::ranges::any_of(words_in(line), TokenLimits::is_limit)) return true;
+  return false;
+}
+
 }  // namespace
 
 std::variant<Tokens, std::string> Tokens::parse(std::string_view text) {
-  auto parsed = parse_lines(model::with_plain_lines(text), words_in);
-  if (std::holds_alternative<Tokens>(parsed)) return parsed;
+  const std::string lines = model::with_plain_lines(text);
+  auto parsed = parse_lines(lines, words_in);
+  if (std::holds_alternative<Tokens>(parsed) || has_limits(lines)) return parsed;
   // Releases before 0.2.0 know no quotes, and end lines only at LF. Their files stay valid.
   constexpr std::string_view mark = "\xef\xbb\xbf";
   if (text.starts_with(mark)) text.remove_prefix(mark.size());
@@ -127,16 +152,16 @@ std::string Tokens::add(const std::vector<std::string>& words, std::vector<std::
   if (words.size() < 3)
     return "it must have a name, a hash and roles, with blanks between them. `musterd token new` prints such a line";
   Identity identity{words[0], {}};
-  std::string proof = words[1];
+  const std::string& proof = words[1];
   if (!is_identity_name(identity.name)) return "the name must have 1 to 64 of the characters A-Z a-z 0-9 . _ -";
   const bool is_certificate = model::to_lower(proof).starts_with(certificate_prefix);
-  for (std::size_t i = 2; i < words.size(); ++i)
-    if (!identity.roles.add(words[i]))
-      return "word " + std::to_string(i + 1) + " is no role: each must be " + std::string(role_forms) +
-             (is_certificate ? ". Put a name with blanks in quotes: cert:\"NAME\"" : "");
+  if (std::string problem = read_roles_and_limits(words, is_certificate, identity); !problem.empty()) return problem;
   for (std::size_t i = 2; i < words.size() && doubt_.empty(); ++i) doubt_ = doubt_about_role(identity.name, words[i]);
   patterns.insert(patterns.end(), identity.roles.patterns().begin(), identity.roles.patterns().end());
-  roles_by_name_[identity.name].push_back(identity.roles);
+  identity.proof = is_certificate ? std::string(certificate_prefix) + proof.substr(certificate_prefix.size())
+                                  : model::to_lower(proof);
+  by_name_[identity.name].push_back(identity);
+  if (identity.limits.expires_ms) expiries_.insert(*identity.limits.expires_ms);
 
   if (is_certificate && proof.size() > certificate_prefix.size()) {
     const std::string name = proof.substr(certificate_prefix.size());
@@ -144,34 +169,38 @@ std::string Tokens::add(const std::vector<std::string>& words, std::vector<std::
     const bool added = by_certificate_.emplace(name, std::move(identity)).second;
     return added ? "" : "an earlier line has the same certificate name; remove one of them";
   }
-  proof = model::to_lower(proof);
-  if (!is_hash(proof))
+  if (!is_hash(identity.proof))
     return "the second word must be sha256: with 64 hexadecimal digits, or cert:NAME. The token itself does not belong "
            "here";
-  const std::string index = proof.substr(0, indexed_bytes);
+  const std::string index = identity.proof.substr(0, indexed_bytes);
   for (auto [place, end] = by_hash_.equal_range(index); place != end; ++place)
-    if (place->second.hash == proof) return "an earlier line has the same hash; remove one of them";
-  by_hash_.emplace(index, Hashed{std::move(proof), std::move(identity)});
+    if (place->second.proof == identity.proof) return "an earlier line has the same hash; remove one of them";
+  by_hash_.emplace(index, std::move(identity));
   return {};
 }
 
-std::span<const Roles> Tokens::roles_named(std::string_view name) const {
-  const auto found = roles_by_name_.find(name);
-  return found == roles_by_name_.end() ? std::span<const Roles>() : found->second;
+std::span<const Identity> Tokens::named(std::string_view name) const {
+  const auto found = by_name_.find(name);
+  return found == by_name_.end() ? std::span<const Identity>() : found->second;
 }
 
 std::vector<std::string> Tokens::names() const {
   std::vector<std::string> out;
-  out.reserve(roles_by_name_.size());
-  for (const auto& [name, roles] : roles_by_name_) out.push_back(name);
+  out.reserve(by_name_.size());
+  for (const auto& [name, lines] : by_name_) out.push_back(name);
   return out;
+}
+
+std::optional<core::WallMs> Tokens::next_expiry(core::WallMs now_ms) const {
+  const auto next = expiries_.upper_bound(now_ms);
+  return next == expiries_.end() ? std::nullopt : std::optional(*next);
 }
 
 const Identity* Tokens::find_token(std::string_view token) const {
   if (token.empty()) return nullptr;
   const std::string hash = token_hash(token);
   for (auto [place, end] = by_hash_.equal_range(hash.substr(0, indexed_bytes)); place != end; ++place)
-    if (equal_secrets(place->second.hash, hash)) return &place->second.identity;
+    if (equal_secrets(place->second.proof, hash)) return &place->second;
   return nullptr;
 }
 
@@ -186,18 +215,18 @@ const Identity* Tokens::find_certificate(std::span<const CertificateName> names)
 
 std::map<std::string, Identity> Tokens::by_proof() const {
   std::map<std::string, Identity> out;
-  for (const auto& [index, hashed] : by_hash_) out.emplace(hashed.hash, hashed.identity);
-  for (const auto& [name, identity] : by_certificate_) out.emplace(std::string(certificate_prefix) + name, identity);
+  for (const auto& [index, identity] : by_hash_) out.emplace(identity.proof, identity);
+  for (const auto& [name, identity] : by_certificate_) out.emplace(identity.proof, identity);
   return out;
 }
 
 std::string Tokens::fingerprint() const {
   std::set<std::string> lines;
   const auto add_roles = [&](const std::string& proof, const Identity& identity) {
-    for (const std::string& role : identity.roles.texts())
-      lines.insert(proof + "\n" + identity.name + " " + role + "\n");
+    for (const auto& words : {identity.roles.texts(), identity.limits.texts()})
+      for (const std::string& word : words) lines.insert(proof + "\n" + identity.name + " " + word + "\n");
   };
-  for (const auto& [index, hashed] : by_hash_) add_roles(hashed.hash, hashed.identity);
+  for (const auto& [index, identity] : by_hash_) add_roles(identity.proof, identity);
   for (const auto& [name, identity] : by_certificate_) {
     // Of names that differ only in letter case, the first line also gets all other spellings.
     const bool is_first = spellings_.at(model::to_lower(name)) == name;
@@ -218,7 +247,7 @@ std::string Tokens::partial_fingerprint() const {
       line += " register:" + pattern;
     lines.insert(line + "\n");
   };
-  for (const auto& [index, hashed] : by_hash_) add_line(hashed.hash, hashed.identity);
+  for (const auto& [index, identity] : by_hash_) add_line(identity.proof, identity);
   for (const auto& [name, identity] : by_certificate_) add_line(std::string(certificate_prefix) + name, identity);
   std::string all;
   for (const std::string& line : lines) all += line;

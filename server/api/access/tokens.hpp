@@ -2,6 +2,8 @@
 
 #include <cstddef>
 #include <map>
+#include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -9,6 +11,7 @@
 #include <vector>
 
 #include "server/api/access/pattern_index.hpp"
+#include "server/api/access/token_limits.hpp"
 #include "server/api/http/certificate_name.hpp"
 #include "server/api/http/roles.hpp"
 
@@ -18,30 +21,36 @@ namespace muster::api {
 struct Identity {
   std::string name;
   Roles roles;
+  TokenLimits limits = {};
+  std::string proof = {};  ///< the second word of its line: `sha256:HASH` or `cert:NAME`
 };
 
 /// The content of a tokens file. `#` begins a comment. Each line has one of two forms:
 ///
-///     NAME sha256:HASH_OF_THE_TOKEN ROLE...
-///     NAME cert:NAME_IN_A_CLIENT_CERTIFICATE ROLE...
+///     NAME sha256:HASH_OF_THE_TOKEN ROLE... LIMIT...
+///     NAME cert:NAME_IN_A_CLIENT_CERTIFICATE ROLE... LIMIT...
 ///
-/// Commas may separate the roles. A word, or its part after a colon, may be in quotes: `cert:"Shop Service"`.
+/// See TokenLimits for the limits, which are optional. Commas may separate roles and limits. A word, or its part after
+/// a colon, may be in quotes: `cert:"Shop Service"`.
 class Tokens {
  public:
   /// Returns the tokens, or what is wrong in which line. The message never repeats the line, since somebody may have
   /// pasted a token there.
   static std::variant<Tokens, std::string> parse(std::string_view text);
 
-  /// These return null if there is no such line. The result is valid as long as this object.
+  /// These return null if there is no such line. They ignore its limits. The result is valid as long as this object.
   const Identity* find_token(std::string_view token) const;
   const Identity* find_certificate(std::span<const CertificateName> names) const;
-  /// The roles of each line that has this name.
-  std::span<const Roles> roles_named(std::string_view name) const;
+  /// The lines that have this name.
+  std::span<const Identity> named(std::string_view name) const;
   std::vector<std::string> names() const;
   /// All lines, by their second word: `sha256:HASH` or `cert:NAME`.
   std::map<std::string, Identity> by_proof() const;
   /// Whether any line has a `register` pattern other than `*` that matches this name.
   bool claim(std::string_view name) const { return claimed_.matches(name); }
+  /// The first time after `now_ms` at which a line expires.
+  std::optional<core::WallMs> next_expiry(core::WallMs now_ms) const;
+  bool has_expiries() const { return !expiries_.empty(); }
   /// A hash of all that the file says. It does not depend on how lines are written, or on an order that has no effect.
   std::string fingerprint() const;
   /// The fingerprint as release 0.2.0 makes it. It leaves out `replicate` and the order of certificate names.
@@ -51,20 +60,16 @@ class Tokens {
   const std::string& doubt() const { return doubt_; }
 
  private:
-  struct Hashed {
-    std::string hash;
-    Identity identity;
-  };
-
   using Splitter = std::vector<std::string> (*)(std::string_view line);
 
   static std::variant<Tokens, std::string> parse_lines(const std::string& text, Splitter split);
   std::string add(const std::vector<std::string>& words, std::vector<std::string>& patterns);
 
-  std::multimap<std::string, Hashed> by_hash_;  ///< by the first digits of the hash
+  std::multimap<std::string, Identity> by_hash_;  ///< by the first digits of the hash
   std::map<std::string, Identity> by_certificate_;
   std::map<std::string, std::string> spellings_;  ///< the keys of `by_certificate_`, by their lower case
-  std::map<std::string, std::vector<Roles>, std::less<>> roles_by_name_;
+  std::map<std::string, std::vector<Identity>, std::less<>> by_name_;
+  std::set<core::WallMs> expiries_;
   std::string doubt_;
   PatternIndex claimed_;
 };

@@ -8,6 +8,7 @@
 #include <catch2/catch.hpp>
 
 #include "proto/model/ascii.hpp"
+#include "server/api/access/token_use.hpp"
 
 namespace muster::api {
 
@@ -32,6 +33,39 @@ TEST_CASE("a line of a tokens file gives what was meant") {
     CHECK(tokens.find_token("a")->roles.allow(Role::read));
     CHECK(tokens.find_token("a")->roles.patterns() == std::vector<std::string>{"shop"});
   }
+}
+
+TEST_CASE("limits count for the fingerprint, however they are written") {
+  const auto fingerprint = [](const std::string& limits) {
+    return std::get<Tokens>(Tokens::parse("a cert:a read " + limits)).fingerprint();
+  };
+  CHECK(fingerprint("") == token_hash("cert:a\na read\n"));  // as in the releases without limits
+  CHECK(fingerprint("from:10.1.2.3/8,::1 expires:2030-01-01") ==
+        fingerprint("EXPIRES:2030-01-01T01:00:00+01:00 from:::1/128 from:::ffff:10.0.0.0/104"));
+  for (const char* other : {"", "from:10.0.0.0/9", "from:10.0.0.0/8 expires:2030-01-01"})
+    CHECK(fingerprint("from:10.0.0.0/8") != fingerprint(other));
+}
+
+TEST_CASE("a token counts as in use for days, unless it has a successor") {
+  using namespace std::chrono_literals;
+  const auto at = [](std::chrono::milliseconds time) { return time.count(); };
+  const std::string old_line = "a cert:old read expires:1970-02-01\n";
+  const Tokens alone = std::get<Tokens>(Tokens::parse(old_line));
+  const Tokens replaced = std::get<Tokens>(Tokens::parse(old_line + "a cert:new read"));
+  TokenUse use;
+  const auto is_in_use = [&](const Tokens& tokens, std::chrono::milliseconds now) {
+    use.review(tokens, at(now));
+    return use.expiries().contains("a");
+  };
+  CHECK_FALSE(is_in_use(alone, 0h));
+  TokenUse::Hold stream = use.note(alone.named("a").front(), at(0h));
+  CHECK(is_in_use(replaced, 240h));
+  stream.reset();
+  CHECK(is_in_use(alone, 240h + 170h));
+  CHECK_FALSE(is_in_use(alone, 240h + 200h));
+  use.note(alone.named("a").front(), at(500h));
+  CHECK(is_in_use(replaced, 500h + 4min));
+  CHECK_FALSE(is_in_use(replaced, 500h + 6min));
 }
 
 TEST_CASE("quotes and CR are plain characters in a file that is only valid so") {
