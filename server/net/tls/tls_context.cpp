@@ -29,23 +29,6 @@ int no_password(char*, int, int, void*) {
   return -1;
 }
 
-/// Returns what is wrong, or an empty text.
-std::string use_certificate(SSL_CTX* context, const std::vector<Certificate>& chain, std::string_view key_text) {
-  if (chain.empty()) return "tls.certificate_file must have complete certificates in PEM format";
-  bool usable = SSL_CTX_use_certificate(context, chain.front().get()) == 1;
-  for (std::size_t i = 1; usable && i < chain.size(); ++i)
-    usable = SSL_CTX_ctrl(context, SSL_CTRL_CHAIN_CERT, /*share it*/ 1, chain[i].get()) == 1;
-  if (!usable) return "tls.certificate_file cannot be used: " + take_tls_error() + ". Get a new certificate";
-
-  const std::unique_ptr<EVP_PKEY, void (*)(EVP_PKEY*)> key(
-      PEM_read_bio_PrivateKey(reader_of(model::with_plain_lines(key_text)).get(), nullptr, no_password, nullptr),
-      EVP_PKEY_free);
-  if (!key) return "tls.key_file must have a private key in PEM format, without a password";
-  if (SSL_CTX_use_PrivateKey(context, key.get()) != 1 || SSL_CTX_check_private_key(context) != 1)
-    return "tls.key_file must have the key of the first certificate in tls.certificate_file";
-  return {};
-}
-
 void use_authorities(SSL_CTX* context, const std::vector<Certificate>& authorities) {
   int name_bytes = 0;
   for (const Certificate& authority : authorities) {
@@ -118,6 +101,29 @@ SSL_TICKET_RETURN check_ticket(SSL*, SSL_SESSION* session, const unsigned char*,
   return status == SSL_TICKET_SUCCESS ? SSL_TICKET_RETURN_USE : SSL_TICKET_RETURN_USE_RENEW;
 }
 
+/// Lists of groups for the key exchange. None has a finite-field group: a stranger could choose one that blocks the
+/// loop for a tenth of a second. In TLS 1.2, a list also names the curves that client certificates may have.
+struct Groups {
+  const char* all;
+  const char* cheap;
+  bool has_hybrid;
+};
+
+/// Asks the library that is loaded, which may be newer than the headers. A client sends a key for each group with a
+/// star, so a server without the hybrid group needs no second round trip.
+const Groups& groups_of_library() {
+  static constexpr Groups classical{"X25519:P-256:P-384:P-521", "X25519:P-256", false};
+  static constexpr Groups hybrid{"*X25519MLKEM768:*X25519:P-256:P-384:P-521", "X25519MLKEM768:X25519:P-256", true};
+  static const bool has_hybrid = [] {
+    const std::unique_ptr<SSL_CTX, void (*)(SSL_CTX*)> trial(SSL_CTX_new(TLS_method()), SSL_CTX_free);
+    const bool accepts =
+        trial && SSL_CTX_ctrl(trial.get(), SSL_CTRL_SET_GROUPS_LIST, 0, std::string(hybrid.all).data()) == 1;
+    ERR_clear_error();
+    return accepts;
+  }();
+  return has_hybrid ? hybrid : classical;
+}
+
 /// Returns the first 16-bit number in an extension of the client's hello that is among `wanted`, or 0. The extension
 /// begins with the length of its list, in `length_bytes`.
 unsigned first_in_hello(SSL* session, unsigned extension, std::size_t length_bytes,
@@ -135,17 +141,19 @@ unsigned first_in_hello(SSL* session, unsigned extension, std::size_t length_byt
 /// So a client that also offers a cheap group gets that one. In TLS 1.3, this costs it a round trip.
 int prefer_cheap_groups(SSL* session, int*, void*) {
   constexpr unsigned x25519 = 29, p_256 = 23, p_384 = 24, p_521 = 25;  // RFC 8446, 4.2.7
+  constexpr unsigned x25519_mlkem768 = 0x11ec;
   const unsigned cheap = first_in_hello(session, TLSEXT_TYPE_supported_groups, 2, {x25519, p_256});
-  if (cheap == 0) return SSL_CLIENT_HELLO_SUCCESS;
   if (first_in_hello(session, TLSEXT_TYPE_supported_versions, 1, {TLS1_3_VERSION}) == 0) {
     // The list of groups must stay, for the curves of client certificates. The server's preference applies to the
     // ciphers too, so it is only for clients that would get a costly group.
-    if (first_in_hello(session, TLSEXT_TYPE_supported_groups, 2, {cheap, p_384, p_521}) != cheap)
+    if (cheap != 0 && first_in_hello(session, TLSEXT_TYPE_supported_groups, 2, {cheap, p_384, p_521}) != cheap)
       SSL_set_options(session, SSL_OP_CIPHER_SERVER_PREFERENCE | SSL_OP_PRIORITIZE_CHACHA);
-  } else {
-    int groups[] = {NID_X25519, NID_X9_62_prime256v1};
-    SSL_ctrl(session, SSL_CTRL_SET_GROUPS, std::ssize(groups), groups);
+    return SSL_CLIENT_HELLO_SUCCESS;
   }
+  const Groups& groups = groups_of_library();
+  if (cheap != 0 ||
+      (groups.has_hybrid && first_in_hello(session, TLSEXT_TYPE_supported_groups, 2, {x25519_mlkem768}) != 0))
+    SSL_ctrl(session, SSL_CTRL_SET_GROUPS_LIST, 0, std::string(groups.cheap).data());
   return SSL_CLIENT_HELLO_SUCCESS;
 }
 
@@ -157,9 +165,7 @@ TlsContext::TlsContext(SSL_CTX* context, int version_min) : context_(context, SS
   SSL_CTX_set_security_level(context, security_level);
   // The order counts only after prefer_cheap_groups(), which must move no client to a costlier cipher.
   SSL_CTX_set_cipher_list(context, "ECDHE+AESGCM+AES128:ECDHE+AESGCM:ECDHE+CHACHA20");
-  // Without finite-field groups: a stranger could choose one that blocks the loop for a tenth of a second.
-  char groups[] = "X25519:P-256:P-384:P-521";  // in TLS 1.2, also the curves that client certificates may have
-  SSL_CTX_ctrl(context, SSL_CTRL_SET_GROUPS_LIST, 0, groups);
+  SSL_CTX_ctrl(context, SSL_CTRL_SET_GROUPS_LIST, 0, std::string(groups_of_library().all).data());
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
   SSL_CTX_set_mode(context, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   // Otherwise a flood of records without data could keep one read from returning.
@@ -179,7 +185,7 @@ std::variant<TlsContextPtr, std::string> TlsContext::for_server(const Files& fil
   SSL_CTX_set_max_cert_list(context.native(), certificate_chain_bytes_max);
   SSL_CTX_set_client_hello_cb(context.native(), prefer_cheap_groups, nullptr);
   context.chain_ = read_certificates(files.certificates);
-  const std::string problem = use_certificate(context.native(), context.chain_, files.key);
+  const std::string problem = use_certificate(context.native(), context.chain_, files.key, "tls");
   ERR_clear_error();
   if (!problem.empty()) return problem;
   if (files.client_authorities) {
@@ -238,6 +244,24 @@ TlsContext::Time TlsContext::next_change(Time now) const {
 const TlsContext& TlsContext::for_peers() {
   static const TlsContext context(SSL_CTX_new(TLS_client_method()), TLS1_3_VERSION);
   return context;
+}
+
+std::string use_certificate(SSL_CTX* context, const std::vector<Certificate>& chain, std::string_view key_text,
+                            const std::string& section) {
+  const std::string certificate_file = section + ".certificate_file", key_file = section + ".key_file";
+  if (chain.empty()) return certificate_file + " must have complete certificates in PEM format";
+  bool usable = SSL_CTX_use_certificate(context, chain.front().get()) == 1;
+  for (std::size_t i = 1; usable && i < chain.size(); ++i)
+    usable = SSL_CTX_ctrl(context, SSL_CTRL_CHAIN_CERT, /*share it*/ 1, chain[i].get()) == 1;
+  if (!usable) return certificate_file + " cannot be used: " + take_tls_error() + ". Get a new certificate";
+
+  const std::unique_ptr<EVP_PKEY, void (*)(EVP_PKEY*)> key(
+      PEM_read_bio_PrivateKey(reader_of(model::with_plain_lines(key_text)).get(), nullptr, no_password, nullptr),
+      EVP_PKEY_free);
+  if (!key) return key_file + " must have a private key in PEM format, without a password";
+  if (SSL_CTX_use_PrivateKey(context, key.get()) != 1 || SSL_CTX_check_private_key(context) != 1)
+    return key_file + " must have the key of the first certificate in " + certificate_file;
+  return {};
 }
 
 TlsContext::Time client_expiry(SSL* session) {

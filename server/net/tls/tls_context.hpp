@@ -70,6 +70,11 @@ inline TlsContext::Time present_second() {
   return std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
 }
 
+/// Makes `context` present this chain. Returns an empty text, or what is wrong with the settings `certificate_file` and
+/// `key_file` of `section`.
+std::string use_certificate(SSL_CTX* context, const std::vector<Certificate>& chain, std::string_view key_text,
+                            const std::string& section);
+
 /// When the certificate of the client expires, or one of the authorities above it. Time::max() without a certificate.
 TlsContext::Time client_expiry(SSL* session);
 
