@@ -306,6 +306,7 @@ void Session::upgrade() {
   connection.early = reader_.leftover();
   connection.caller = request.caller->address;
   connection.certificate_expiry = certificate_expiry_;
+  if (server_->limits.client_of) connection.client = server_->limits.client_of(request);
   Upgrades& upgrades = *server_->upgrades;
   ++server_->stats.upgraded;
   note_reserved_caller();

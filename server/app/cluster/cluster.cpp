@@ -131,6 +131,7 @@ void Cluster::peer_up(const net::PeerInfo& peer) {
   const auto has = [&](std::string_view capability) { return std::ranges::count(peer.capabilities, capability) > 0; };
   log_->debug("link up node={} boot={} address={} remote={} version={} dialed={}", model::node_name(peer.origin.node),
               peer.origin.boot, peer.address, peer.remote, peer.version, peer.dialed);
+  if (linked_) linked_(peer);
   dialects_[peer.origin] = peer.dialect;
   flush_waits_.link_up(peer.origin);
   link_log_.link_up(peer.origin, peer.dialect);

@@ -54,6 +54,8 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
   NoticeExchange& notices() { return notices_; }
   WatcherLinks& watchers() { return watchers_; }
 
+  /// `linked` is called for each new link, before any message of it.
+  void on_linked(std::function<void(const net::PeerInfo&)> linked) { linked_ = std::move(linked); }
   /// Sets what this node compares with its peers: see SettingsComparison::set_own().
   void share_settings(const config::Settings& settings, const api::Tokens* tokens);
   const SettingsComparison& settings() const { return settings_; }
@@ -96,6 +98,7 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
   WatcherLinks watchers_{peers_, list_, registry_};
   SettingsComparison settings_;
   ClusterCounts counts_;
+  std::function<void(const net::PeerInfo&)> linked_;
 };
 
 }  // namespace muster::app

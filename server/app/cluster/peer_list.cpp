@@ -7,6 +7,7 @@
 #include "proto/model/ascii.hpp"
 #include "proto/model/peer_address.hpp"
 #include "server/app/cluster/cluster_size.hpp"
+#include "server/app/settings/settings_map.hpp"
 
 namespace muster::app {
 namespace {
@@ -79,6 +80,7 @@ net::PeersStatus PeerList::check() {
 void PeerList::configure(const config::Cluster& settings) {
   const bool same_peers = std::exchange(configured_, settings.peers) == settings.peers;
   own_url_ = advertised_url(settings);
+  peers_.set_networks(networks(settings.allow));
   file_.set_path(settings.peers_file);
   apply_list(/*keep_links=*/same_peers);
 }

@@ -17,6 +17,14 @@ namespace {
 constexpr const char* tokens_name = "access.tokens_file";
 constexpr const char* whole_tokens_name = "access.tokens_file.whole";
 constexpr const char* matching_name = "access.pattern_matching";
+constexpr const char* checks_ca_name = "checks.ca_file";
+constexpr const char* cluster_allow_name = "cluster.allow";
+
+/// What follows if a peer's release lacks this setting.
+const char* consequence_of_lacking(std::string_view name) {
+  if (name == checks_ca_name) return "its checks verify no certificate";
+  return name == cluster_allow_name ? "it accepts nodes from any address" : "what its clients do is not passed on";
+}
 
 }  // namespace
 
@@ -27,7 +35,9 @@ void SettingsComparison::set_own(const config::Settings& settings, const api::To
     values_[whole_tokens_name] = tokens->fingerprint();
     values_[matching_name] = access_settings(settings).matching == api::Matching::by_parts ? "by_parts" : "whole";
   }
+  values_[checks_ca_name] = settings.checks.ca_file.empty() ? "" : "set";  // its path may differ
   needed_.clear();
+  if (!settings.checks.ca_file.empty()) needed_.emplace_back(checks_ca_name);
   for (const config::Key& key : parts::all_keys()) {
     if (key.in_cluster == config::InCluster::may_differ) continue;
     if (key.in_cluster == config::InCluster::equal_and_known && key.read(settings) != config::default_value(key))
@@ -115,7 +125,7 @@ std::vector<std::string> SettingsComparison::take_new_warnings(Time now) {
                 ": clients get other results there than here. Give all nodes the same values and tokens";
     if (const std::vector<std::string> unknown = lacking(peer); !unknown.empty())
       warning += (warning.empty() ? "" : ". ") + ("node=" + peer.address) + " runs a release without " +
-                 unknown.front() + ": what its clients do is not passed on. Upgrade it";
+                 unknown.front() + ": " + consequence_of_lacking(unknown.front()) + ". Upgrade it";
     if (!warning.empty() && warning != peer.warning) out.push_back(warning);
     peer.warning = std::move(warning);
   }

@@ -46,6 +46,8 @@ struct Limits {
   /// How long the client of a stream may acknowledge nothing of what was sent.
   std::chrono::milliseconds stream_timeout{120'000};
   bool plain_beside_tls = false;  ///< whether a server with TLS also serves plain HTTP
+  /// Finds the client of a request for a link, which may have come through a proxy. May be empty.
+  std::function<core::CallerPtr(const api::Request&)> client_of = {};
 };
 
 /// Counts since start, for /metrics. Read them on the loop.

@@ -23,6 +23,7 @@ struct UpgradedConnection {
   std::string caller;                  ///< the IP address at the other end
   /// When the client certificate of the other end expires.
   std::chrono::sys_seconds certificate_expiry = std::chrono::sys_seconds::max();
+  core::CallerPtr client = {};  ///< behind a proxy, see api::ClientAddresses; if null, it is `caller`
 };
 
 /// Accepts upgraded connections. Called on the server's loop.

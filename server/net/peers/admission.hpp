@@ -3,18 +3,23 @@
 #include <deque>
 #include <optional>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include <boost/asio/ip/address.hpp>
 
+#include "proto/model/ip_address.hpp"
 #include "proto/peer/hello.hpp"
+#include "server/core/values/command.hpp"
 #include "server/net/peers/address_book.hpp"
 
 namespace muster::net {
 
 peer::Nonce random_nonce();
 
-/// Decides which nodes may link with this one. If there is a cluster secret, it accepts all nodes, because the
-/// handshake has checked the secret. Otherwise it accepts only nodes whose address is in the list of peers.
+/// Decides which nodes may link with this one. They must be within the allowed networks, if there are any. If there is
+/// a cluster secret, it accepts all of these, because the handshake has checked the secret. Otherwise it accepts only
+/// nodes whose address is in the list of peers.
 ///
 /// A node may call from an address that is not listed, because it has several addresses or is behind NAT. Two such
 /// nodes would always refuse each other. Tokens prevent this:
@@ -26,6 +31,11 @@ peer::Nonce random_nonce();
 class Admission {
  public:
   explicit Admission(bool has_secret) : has_secret_(has_secret), token_(random_nonce()) {}
+
+  /// Empty allows every address.
+  void set_networks(std::vector<model::IpNetwork> networks) { networks_ = std::move(networks); }
+  /// Returns the reason to refuse a node for its address, whichever side has dialed.
+  std::optional<LinkRefusal> check_network(const core::Caller& other) const;
 
   /// Prepares the `hello` of an outgoing call: adds this node's token and the tokens to return.
   void prepare_call(peer::Hello& hello) const;
@@ -43,6 +53,7 @@ class Admission {
 
  private:
   AddressBook::Time details_shown_until_ = AddressBook::Time::min();
+  std::vector<model::IpNetwork> networks_;
   const bool has_secret_;
   const peer::Nonce token_;
   static constexpr std::ptrdiff_t tokens_of_address_max = 4;  ///< several nodes may call from one address

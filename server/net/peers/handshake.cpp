@@ -108,6 +108,8 @@ std::optional<std::string> Handshake::receive_hello(const peer::Hello& hello, st
   if (hello.cluster != own_.cluster) {
     refuse(RefusalCause::cluster,
            "it belongs to cluster " + shown(hello.cluster) + ", this node to " + shown(own_.cluster));
+  } else if (bar_) {
+    refuse(bar_->cause, bar_->reason);
   } else if (hello.origin.node == own_.origin.node) {
     refuse(RefusalCause::copy, "it has this node's id: one data_dir is a copy of the other's");
   } else if (hello.has_secret && secret_.empty()) {

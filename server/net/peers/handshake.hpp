@@ -48,6 +48,9 @@ class Handshake {
   void withhold_details();
   bool withholds_details() const { return withheld_.has_value(); }
 
+  /// Refuses the other side at its hello, before any proof, unless it turns out to be this process. Call it first.
+  void bar(LinkRefusal refusal) { bar_ = std::move(refusal); }
+
   /// Binds the proofs to a TLS session. Call it before accept().
   void bind(std::string channel_binding) { channel_binding_ = std::move(channel_binding); }
   /// Returns the first greeting. Send it as soon as may_open() is true.
@@ -87,6 +90,7 @@ class Handshake {
   std::string secret_;
   const std::vector<std::string> other_secrets_;
   std::optional<peer::Details> withheld_;
+  std::optional<LinkRefusal> bar_;
   std::string channel_binding_;
   std::string own_hello_;    ///< as sent
   std::string other_hello_;  ///< as sent

@@ -25,6 +25,7 @@ struct LinkEntry {
   bool listed = false;                ///< whether its address was in the list when it came
   std::uint64_t number = 0;           ///< counts accepted connections in order of arrival
   bool promised = false;              ///< this side has accepted the link; the other side may still refuse
+  core::Caller client = {};           ///< the other end; for an accepted connection, as a trusted proxy names it
 };
 
 /// All connections between this node and others. If there are several links to one node, decides which one stays. If

@@ -32,10 +32,12 @@ milliseconds tick_for(const PeerOptions& options) {
   return std::clamp(shortest / 4, shortest_tick, longest_tick);
 }
 
-PeerInfo info_of(const PeerLink& link) {
+PeerInfo info_of(const LinkEntry& entry) {
+  const PeerLink& link = *entry.link;
   const peer::Hello& hello = link.other();
-  return {hello.origin,  link.address(), hello.version,           hello.capabilities,
-          link.remote(), link.dialed(),  peer::dialect_of(hello), link.handshake().link_key()};
+  return {hello.origin,        link.address(), hello.version,           hello.capabilities,
+          link.remote(),       link.dialed(),  peer::dialect_of(hello), link.handshake().link_key(),
+          entry.client.address};
 }
 
 }  // namespace
@@ -65,6 +67,7 @@ class Peers::Impl final : public PeerLink::Owner, public std::enable_shared_from
     identity_.secret = std::move(secret);
     identity_.other_secrets = std::move(other_secrets);
   }
+  void set_networks(std::vector<model::IpNetwork> networks) { admission_.set_networks(std::move(networks)); }
   bool has_room() const { return !leaving_ && links_.accepted_and_up() < options_.accepted_max; }
   void accept(UpgradedConnection connection);
   PeerLink* find(model::Origin origin) const { return links_.up(origin); }
@@ -139,7 +142,9 @@ void Peers::Impl::drop_unlisted() {
 void Peers::Impl::accept(UpgradedConnection connection) {
   error_code error;
   const auto from = plain(boost::asio::ip::make_address(connection.caller, error));
-  const bool listed = book_.lists_address(from, 0);
+  const core::Caller client = connection.client ? *connection.client : core::Caller{connection.caller};
+  const std::optional<LinkRefusal> bar = admission_.check_network(client);
+  const bool listed = !bar && book_.lists_address(from, 0);
   const Links::Room room = links_.room_for(from, listed);
   if (room.to_close) {
     const LinkPtr closed = links_.remove(*room.to_close).link;
@@ -154,9 +159,10 @@ void Peers::Impl::accept(UpgradedConnection connection) {
   peer::Hello hello = hello_of(identity_, own_end(connection.stream->descriptor()));
   if (listed || !identity_.secret.empty()) hello.neighbours = links_.addresses(peer::neighbours_max);
   Handshake handshake(Handshake::Role::accepted, std::move(hello), identity_.secret, identity_.other_secrets);
-  if (!admission_.may_show_details(book_, clock_.now())) handshake.withhold_details();
+  if (bar || !admission_.may_show_details(book_, clock_.now())) handshake.withhold_details();
+  if (bar) handshake.bar(*bar);
   const LinkPtr link = make_link(std::move(handshake));
-  links_.add({link, std::nullopt, from, listed, ++accepted_, false});
+  links_.add({link, std::nullopt, from, listed, ++accepted_, false, client});
   link->accept(std::move(connection));
 }
 
@@ -166,8 +172,12 @@ void Peers::Impl::dial(const Destination& to) {
   peer::Hello hello = hello_of(identity_, own);
   admission_.prepare_call(hello);
   const std::string& secret = secret_to_try(identity_, book_.secrets_refused(to));
-  const LinkPtr link = make_link(Handshake(Handshake::Role::dialed, std::move(hello), secret));
-  links_.add({link, to, {}, true, 0, false});
+  Handshake handshake(Handshake::Role::dialed, std::move(hello), secret);
+  // An address outside the networks is dialed too, since it may lead to this node itself.
+  const core::Caller other{plain(to.endpoint.address()).to_string()};
+  if (const auto bar = admission_.check_network(other)) handshake.bar(*bar);
+  const LinkPtr link = make_link(std::move(handshake));
+  links_.add({link, to, {}, true, 0, false, other});
   link->dial(to, identity_.tls);
 }
 
@@ -200,9 +210,11 @@ void Peers::Impl::tick() {
     link->check();
     if (!link->up()) continue;
     if (!link->other().reads_details) admission_.saw_earlier_release(clock_.now());
-    if (accepts_secret(identity_, link->handshake().secret())) continue;
-    link->close(secret_removed);
-    link_ended(*link, {PeerLink::Ending::Kind::lost, secret_removed});
+    const std::optional<LinkRefusal> bar = admission_.check_network(links_.at(*link).client);
+    if (!bar && accepts_secret(identity_, link->handshake().secret())) continue;
+    const std::string reason = bar ? bar->reason : secret_removed;
+    link->close(reason);
+    link_ended(*link, {PeerLink::Ending::Kind::lost, reason});
   }
   maintain_links();
 }
@@ -269,7 +281,7 @@ void Peers::Impl::link_up(PeerLink& link) {
   refusals_.forget(other.node, link.remote());
   refusals_.forget(other.node, link.address());  // if the other node has dialed, `remote` has another port
   if (entry.dialed) book_.came_up(*entry.dialed, clock_.now());
-  owner_.peer_up(info_of(link));
+  owner_.peer_up(info_of(entry));
 }
 
 void Peers::Impl::replace(PeerLink& old, const std::string& reason) {
@@ -386,6 +398,10 @@ void Peers::set_addresses(std::vector<std::string> addresses, bool keep_links) {
 
 void Peers::set_secrets(std::string secret, std::vector<std::string> other_secrets) {
   impl_->set_secrets(std::move(secret), std::move(other_secrets));
+}
+
+void Peers::set_networks(std::vector<model::IpNetwork> networks) {
+  impl_->set_networks(std::move(networks));
 }
 
 std::uint64_t Peers::messages_received() const {

@@ -12,6 +12,7 @@
 
 #include <boost/asio/io_context.hpp>
 
+#include "proto/model/ip_address.hpp"
 #include "proto/model/version.hpp"
 #include "proto/peer/dialect.hpp"
 #include "server/net/io/upgrade.hpp"
@@ -43,7 +44,8 @@ struct PeerInfo {
   std::string remote;   ///< its IP address; with the port if this node dialed
   bool dialed = false;  ///< whether this node dialed the link
   peer::Dialect dialect = peer::Dialect::extensible;
-  peer::Code key{};  ///< see Handshake::link_key()
+  peer::Code key{};         ///< see Handshake::link_key()
+  std::string client = {};  ///< its IP address without a port; behind a trusted proxy, the one that the proxy names
 };
 
 /// The links to the other nodes of the cluster. Dials the nodes of a list, accepts nodes that dial this one, and keeps
@@ -87,6 +89,8 @@ class Peers final : public Upgrades {
   void set_addresses(std::vector<std::string> addresses, bool keep_links = false);
   /// Replaces the secrets of a node that has one: see PeerIdentity. Links that were made with any other secret end.
   void set_secrets(std::string secret, std::vector<std::string> other_secrets);
+  /// Limits the other nodes to these networks, unless there are none. Links with nodes elsewhere end.
+  void set_networks(std::vector<model::IpNetwork> networks);
 
   // Connections that arrive at the server.
   std::string_view path() const override { return peer_path; }

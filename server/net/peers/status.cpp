@@ -40,6 +40,8 @@ const char* to_string(RefusalCause cause) {
       return "room";
     case RefusalCause::message:
       return "message";
+    case RefusalCause::network:
+      return "network";
     case RefusalCause::other_side:
       return "other_side";
     case RefusalCause::other:

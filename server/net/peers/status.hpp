@@ -84,8 +84,9 @@ enum class RefusalCause : std::uint8_t {
   message,     ///< a message on a link that was up, for example with a clock far ahead
   other_side,  ///< the other side refused and sent its reason
   other,
+  network,  ///< the address of the other side is not in cluster.allow
 };
-inline constexpr std::size_t refusal_causes = 10;
+inline constexpr std::size_t refusal_causes = 11;
 struct LinkRefusal {
   RefusalCause cause = RefusalCause::other;
   std::string reason;
