@@ -12,6 +12,7 @@
 
 #include "server/app/process/clock.hpp"
 #include "server/app/process/file_reports.hpp"
+#include "server/store/file.hpp"
 
 namespace muster::app {
 namespace {
@@ -21,7 +22,7 @@ constexpr std::chrono::milliseconds audit_period{100};
 constexpr std::chrono::seconds audit_write_max{5};
 
 /// Removes from `text` what was written. Returns errno, or 0 if all was written.
-int append_to_file(const std::string& path, std::string& text) {
+int append_to_file(const std::string& path, std::string& text, bool durably) {
   const int file = ::open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
   if (file < 0) return errno;
   int error = 0;
@@ -32,8 +33,17 @@ int append_to_file(const std::string& path, std::string& text) {
     else if (errno != EINTR)
       error = errno;
   }
+  if (durably) ::fdatasync(file);  // it fails for a pipe or a terminal
   ::close(file);
   return error;
+}
+
+store::Problem replace_whole_file(const std::string& path, const std::string& content) {
+  const std::string temporary = path + ".new";
+  store::FileDescriptor file = store::create_file(temporary);
+  if (const int error = file.is_open() ? store::write_all(file, content) : errno)
+    return store::failure(path, "written", error);
+  return store::publish(file, temporary, path, std::filesystem::path(path).parent_path());
 }
 
 }  // namespace
@@ -65,7 +75,7 @@ void Audit::finish() {
 void Audit::write_rest() {
   writer_.stop();
   take_waiting();
-  if (!writing_.empty() && append_to_file(path_, writing_) != 0)
+  if ((!writing_.empty() || writing_companion_) && write_taken() != 0)
     log_->error("audit.file {} cannot be written: its last {} bytes are lost", path_, writing_.size());
   writing_.clear();
 }
@@ -111,7 +121,22 @@ void Audit::add(const std::string& line) {
   write_later();
 }
 
+void Audit::save_after_lines(std::string path, std::string content) {
+  waiting_companion_ = {std::move(path), std::move(content)};
+  write_later();
+}
+
+/// Runs on the other thread, unless that has stopped. Returns errno, or 0 if all lines were written.
+int Audit::write_taken() {
+  if (const int error = append_to_file(path_, writing_, writing_companion_.has_value()); error != 0) return error;
+  if (const auto companion = std::exchange(writing_companion_, std::nullopt))
+    if (const store::Problem problem = replace_whole_file(companion->path, companion->content))
+      log_->warn("the audit log may repeat lines after a restart: {}", *problem);
+  return 0;
+}
+
 void Audit::take_waiting() {
+  if (waiting_companion_) writing_companion_ = std::exchange(waiting_companion_, std::nullopt);
   writing_ += std::exchange(waiting_, {});
   if (dropped_ > reported_) writing_ += gap_line(dropped_ - reported_, node_, Clock::wall_ms());
   reported_ = dropped_;
@@ -128,7 +153,7 @@ void Audit::write_later() {
       error_ = result.value_or(ENOMEM);
       on_written();
     };
-    if (!writer_.submit([this] { return append_to_file(path_, writing_); }, done)) on_written();
+    if (!writer_.submit([this] { return write_taken(); }, done)) on_written();
   });
 }
 
@@ -152,7 +177,8 @@ void Audit::on_written() {
   failure_ = error_;
   busy_ = false;
   if (writing_.empty()) writing_.shrink_to_fit();
-  if (failure_ != 0 || !writing_.empty() || !waiting_.empty() || dropped_ > reported_) write_later();
+  if (failure_ != 0 || !writing_.empty() || !waiting_.empty() || waiting_companion_ || dropped_ > reported_)
+    write_later();
 }
 
 std::vector<parts::Metric> AuditReport::metrics() const {

@@ -48,6 +48,10 @@ class Audit {
   /// A request that concerns this node as a whole.
   void add_node_action(std::string_view action, std::string_view result, const core::Caller& caller,
                        core::WallMs at_ms);
+  /// A complete line of audit_lines.hpp.
+  void add(const std::string& line);
+  /// Replaces another file once all lines so far are written, so that it never knows more than the log.
+  void save_after_lines(std::string path, std::string content);
   /// Counts a line that is left out.
   void drop_line();
 
@@ -58,7 +62,12 @@ class Audit {
   std::string problem() const;
 
  private:
-  void add(const std::string& line);
+  struct Companion {
+    std::string path;
+    std::string content;
+  };
+
+  int write_taken();
   void write_later();
   void write_rest();
   void take_waiting();
@@ -71,7 +80,9 @@ class Audit {
   api::RateLimiter refusals_;
   std::string waiting_;
   std::string writing_;  ///< belongs to the thread while its job runs
-  int error_ = 0;        ///< errno of the last job; belongs to the thread while its job runs
+  std::optional<Companion> waiting_companion_;
+  std::optional<Companion> writing_companion_;  ///< belongs to the thread while its job runs
+  int error_ = 0;                               ///< errno of the last job; belongs to the thread while its job runs
   std::uint64_t dropped_ = 0;
   std::uint64_t reported_ = 0;                               ///< the part of `dropped_` that has its line
   bool busy_ = false;                                        ///< the timer or a job runs

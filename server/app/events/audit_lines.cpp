@@ -117,6 +117,14 @@ std::string_view action_of_rule(const core::Change& change) {
   return {};
 }
 
+void write_audited_token(v1::JsonWriter& out, const AuditedToken& token) {
+  out.text("identity", token.identity).text("token", token.token).key("roles").open_array();
+  for (const std::string& role : token.roles) out.text(role);
+  out.close_array().time_or_null("expires_at", token.expires_ms).key("networks").open_array();
+  for (const std::string& network : token.networks) out.text(network);
+  out.close_array();
+}
+
 }  // namespace
 
 bool is_audited(const core::Command& command) {
@@ -172,6 +180,24 @@ std::optional<std::string> rule_line(const core::Change& change) {
       out.time_or_null("renewed_at", entry.times.renewed_ms)
           .count("lease_s", entry.record.registration->lease.duration_s);
     if (const std::string_view why = core::why_unreachable(change); !why.empty()) out.text("detail", why);
+  });
+}
+
+std::string token_line(std::string_view action, const AuditedToken& token, const AuditedToken* before, bool at_start,
+                       std::uint64_t node, core::WallMs at_ms) {
+  return audit_line("token", node, at_ms, [&](v1::JsonWriter& out) {
+    write_audited_token(out.text("action", action), token);
+    out.boolean("at_start", at_start);
+    if (before == nullptr) return;
+    write_audited_token(out.key("before").open_object(), *before);
+    out.close_object();
+  });
+}
+
+std::string peer_line(const AuditedPeer& peer, std::uint64_t node, core::WallMs at_ms) {
+  return audit_line("peer", node, at_ms, [&](v1::JsonWriter& out) {
+    out.text("action", "linked").text("peer", peer.node).text("address", peer.address);
+    out.text("serves_at", peer.serves_at).text("version", peer.version).boolean("dialed", peer.dialed);
   });
 }
 

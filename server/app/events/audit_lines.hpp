@@ -2,6 +2,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "server/api/access/access.hpp"
 #include "server/core/values/change.hpp"
@@ -25,6 +26,30 @@ std::string refusal_line(const api::Request& request, api::RefusalReason reason,
                          std::uint64_t node, core::WallMs at_ms);
 /// A change that a rule of the registry made. Returns none if a command made it.
 std::optional<std::string> rule_line(const core::Change& change);
+
+/// What the audit log says about a line of the tokens file. It has no secret.
+struct AuditedToken {
+  std::string identity;
+  std::string token;  ///< the first digits of its id, or `cert:NAME`
+  std::vector<std::string> roles;
+  core::WallMs expires_ms = 0;  ///< 0 for never
+  std::vector<std::string> networks;
+
+  bool operator==(const AuditedToken&) const = default;
+};
+/// `before` is null unless the token was changed.
+std::string token_line(std::string_view action, const AuditedToken& token, const AuditedToken* before, bool at_start,
+                       std::uint64_t node, core::WallMs at_ms);
+
+struct AuditedPeer {
+  std::string node;
+  std::string address;    ///< as this node sees it
+  std::string serves_at;  ///< as that node reports it
+  std::string version;
+  bool dialed = false;  ///< by this node
+};
+std::string peer_line(const AuditedPeer& peer, std::uint64_t node, core::WallMs at_ms);
+
 /// Reports how many lines were dropped.
 std::string gap_line(std::uint64_t lines, std::uint64_t node, core::WallMs at_ms);
 

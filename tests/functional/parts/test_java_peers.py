@@ -339,9 +339,9 @@ class Incoming(BridgeTest):
             self.assertIn(f'muster_eureka_peer_instances{{peer="{java.url()}"}} 1\n', node.get("/metrics").text)
         self.assertEqual({one["appName"] for one in java.received}, {"MARK"})
         self.assertEqual([java.actions(mark) for mark in java.instances], [["Register"]] * 2)
-        self.soon(
-            lambda: json.loads((folder / "audit").read_text().partition("\n")[0] or "{}").get("gateway"), "127.0.0.1"
-        )
+        self.soon(lambda: [line.get("gateway")
+                           for line in map(json.loads, (folder / "audit").read_text().split("\n")[:-1])
+                           if line["event"] != "peer"][:1], ["127.0.0.1"])
         nodes[0].put("/eureka/apps/A/a")
         self.soon(lambda: (self.peer(nodes[1])["instances"], self.peer(nodes[1])["in_use"]), (0, False))
 

@@ -114,7 +114,8 @@ class Attacks(SecuredTest):
         self.expect(401, "GET", "/eureka/apps", token="guessed")
         self.expect(201, "PUT", INSTANCE)
         node.stop()
-        self.assertEqual([line["event"] for line in self.audit() if "lines" not in line], ["refused", "refused", "allowed"])
+        self.assertEqual([line["event"] for line in self.audit() if "lines" not in line],
+                         ["token", "refused", "refused", "allowed"])
         self.assertEqual(sum(line.get("lines", 0) for line in self.audit()), 3)
         self.assertEqual(sum("reason=unknown_token address=127.0.0.1" in line for line in node.lines), 1)
         for secret in ("guessed", self.credentials.admin):
@@ -242,7 +243,7 @@ class Audit(SecuredTest):
         self.expect(204, "PUT", INSTANCE + "/renew", token=shop)
         self.expect(200, "PUT", INSTANCE, {"address": "192.0.2.7", "lease": {"duration_s": 2}}, token=shop)
         self.audited(event="automatic", action="evict", rule="expired", id="a", lease_s=2)
-        self.assertEqual(len(self.audit()), 5)
+        self.assertEqual(len([line for line in self.audit() if line["event"] != "token"]), 5)
 
     def test_no_line_is_lost_in_a_rotation_or_while_the_disk_is_full(self):
         self.start().put(INSTANCE)
