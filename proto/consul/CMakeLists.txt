@@ -10,5 +10,6 @@ target_sources(muster_proto PRIVATE
   read.cpp
   read_check.cpp
   scalars.cpp
+  verification.cpp
   write.cpp
 )

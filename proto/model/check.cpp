@@ -33,6 +33,31 @@ constexpr std::array<OutcomeWords, 11> outcome_words{{
 }};
 static_assert(outcome_words.size() == static_cast<std::size_t>(CheckOutcome::untried) + 1);
 
+/// For results whose status says more than their outcome.
+struct StatusWords {
+  CheckOutcome outcome;
+  std::uint16_t status;
+  std::string_view text;
+};
+
+constexpr std::array<StatusWords, 8> status_words{{
+    {CheckOutcome::name_not_allowed, CheckResult::unresolved_name, "the host name cannot be resolved"},
+    {CheckOutcome::bad_response, CheckResult::tls_failed,
+     "the TLS handshake failed: the port is open, but gives no response that completes it"},
+    {CheckOutcome::bad_response, CheckResult::untrusted_certificate,
+     "the TLS handshake failed: the certificate cannot be verified with checks.ca_file"},
+    {CheckOutcome::bad_response, CheckResult::certificate_of_other_name,
+     "the TLS handshake failed: the certificate is for another name or address"},
+    {CheckOutcome::bad_response, CheckResult::outdated_certificate,
+     "the TLS handshake failed: the certificate has expired, or is not valid yet"},
+    {CheckOutcome::bad_response, CheckResult::client_certificate_refused,
+     "the TLS handshake failed: the target wants a client certificate that it trusts; see checks.certificate_file"},
+    {CheckOutcome::not_allowed, CheckResult::no_authorities,
+     "not checked, since the node has no valid CA in checks.ca_file to verify the target"},
+    {CheckOutcome::not_allowed, CheckResult::own_certificate_outdated,
+     "not checked, since checks.certificate_file of the node has expired, or is not valid yet"},
+}};
+
 std::string_view take_word(std::string_view& text) {
   const std::string_view word = text.substr(0, text.find(' '));
   text.remove_prefix(std::min(word.size() + 1, text.size()));
@@ -86,6 +111,7 @@ std::string unescaped_value(std::string_view text) {
 
 void read_named_word(std::string_view word, Check& out) {
   using Transport = CheckOptions::Transport;
+  using Verification = CheckOptions::Verification;
   const std::string_view name = word.substr(0, word.find('='));
   std::string_view value = word.substr(std::min(name.size() + 1, word.size()));
   bool is_known = false;
@@ -108,6 +134,9 @@ void read_named_word(std::string_view word, Check& out) {
   if (is("no_redirects")) options.no_redirects = value == "1";
   if (is("server_name")) options.server_name = unescaped_value(value);
   if (is("body")) options.body = unescaped_value(value);
+  if (is("verification"))
+    options.verification = static_cast<Verification>(take_number(value, 0, unsigned(Verification::declined)));
+  if (is("verified_name")) options.verified_name = unescaped_value(value);
   if (!is_known) out.unread.append(" ").append(word);
 }
 
@@ -147,6 +176,9 @@ std::string stored_check(const Check& check) {
   add_number("no_redirects", check.options.no_redirects);
   add_word(out, "server_name", check.options.server_name);
   add_word(out, "body", check.options.body);
+  // New words come last, where a release that does not know them writes them too.
+  add_number("verification", static_cast<unsigned>(check.options.verification));
+  add_word(out, "verified_name", check.options.verified_name);
   return out.append(check.unread);
 }
 
@@ -238,8 +270,8 @@ std::string_view to_string(CheckOutcome outcome) {
 
 std::string describe(const CheckResult& result) {
   if (result.passed() && result.warned != 0) return "passed with a warning: HTTP status 429";
-  if (result.outcome == CheckOutcome::name_not_allowed && result.status == CheckResult::unresolved_name)
-    return "the host name cannot be resolved";
+  for (const StatusWords& words : status_words)
+    if (words.outcome == result.outcome && words.status == result.status) return std::string(words.text);
   const std::string text(outcome_words[static_cast<std::size_t>(result.outcome)].text);
   const bool has_status = result.outcome == CheckOutcome::http_status || result.outcome == CheckOutcome::grpc_status;
   return has_status ? text + " " + std::to_string(result.status) : text;

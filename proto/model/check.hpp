@@ -30,11 +30,15 @@ std::optional<CheckKind> parse_check_kind(std::string_view name);
 /// The values are stored.
 enum class CheckState : std::uint8_t { passing, warning, failing, expired };
 
-/// What only a named check can ask for. Nodes of 0.3.0 ignore all of it. Each number is 0 unless it was given.
+/// Nodes of 0.3.0 ignore all of this. Only a named check can ask for more than verification. Each number is 0 unless it
+/// was given.
 struct CheckOptions {
   static constexpr std::uint32_t interval_max_ms = 30U * 24 * 3'600'000, timeout_max_ms = 300'000;
   /// The values are stored.
   enum class Transport : std::uint8_t { usual, tls, plain };
+  /// Whether the certificate of the target is verified. It is decided when the check is registered. With `declined`,
+  /// the node could have verified, and the registration said no. The values are stored.
+  enum class Verification : std::uint8_t { off, on, declined };
 
   // These two are set if Check's whole seconds, within their limits, cannot say the same.
   std::uint32_t interval_ms = 0;
@@ -47,7 +51,11 @@ struct CheckOptions {
   bool no_redirects = false;
   std::string server_name = {};  ///< for TLS, in place of the host name
   std::string body = {};
+  // Nodes of 0.6.0 keep these two, but verify nothing.
+  Verification verification = Verification::off;
+  std::string verified_name = {};  ///< the host that the definition named, if the nodes connect to another in its place
 
+  bool verifies() const { return verification == Verification::on; }
   bool operator==(const CheckOptions&) const = default;
 };
 
@@ -80,6 +88,10 @@ struct Check {
 
   CheckOptions options = {};
   std::string unread = {};  ///< what a later release has added, or all of an unknown check; it is stored again as it is
+
+  /// What a request has said about verification. It is never stored: an API turns it into `options.verification`.
+  enum class VerificationWish : std::uint8_t { no_request, unsaid, verify, skip };
+  VerificationWish verification_wish = VerificationWish::no_request;
 
   std::chrono::milliseconds interval() const {
     return options.interval_ms != 0 ? std::chrono::milliseconds(options.interval_ms) : std::chrono::seconds(interval_s);
@@ -141,6 +153,11 @@ enum class CheckOutcome : std::uint8_t {
 struct CheckResult {
   /// The status of `name_not_allowed` if the name has no address at all. Nodes of 0.4.0 would refuse a new outcome.
   static constexpr std::uint16_t unresolved_name = 1;
+  /// The statuses of `bad_response` if the TLS handshake has failed.
+  static constexpr std::uint16_t tls_failed = 1, untrusted_certificate = 2, certificate_of_other_name = 3,
+                                 outdated_certificate = 4, client_certificate_refused = 5;
+  /// The statuses of `not_allowed` if the node lacks what the handshake needs.
+  static constexpr std::uint16_t no_authorities = 1, own_certificate_outdated = 2;
 
   CheckOutcome outcome = CheckOutcome::untried;
   std::uint16_t status = 0;  ///< of `http_status` and `grpc_status`

@@ -99,6 +99,9 @@ void write_check(JsonWriter& out, const model::Check& check, const LastCheckOut*
   text_if_any(out, check.kind == model::CheckKind::grpc ? "service" : "path", shown_path(check));
   if (check.port != 0) out.count("port", check.port);
   out.count("interval_s", check.interval_s).count("timeout_s", check.timeout_s).boolean("resolve", check.resolve);
+  const bool is_grpc_with_tls = check.kind == model::CheckKind::grpc && (check.tls || check.id.empty());
+  if ((check.kind == model::CheckKind::https || is_grpc_with_tls) && check.options.verifies())
+    out.boolean("verify", true);
   if (warns) out.boolean("warning", true);
   if (last != nullptr) {
     out.key("last").open_object().text("result", model::to_string(last->result.outcome));

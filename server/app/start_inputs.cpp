@@ -115,8 +115,8 @@ StartInputs read_start_inputs(const config::Settings& settings) {
   out.credentials = Credentials::read(settings);
   const std::string audit = settings.audit.file.empty() ? "" : Audit::problem_of(settings.audit.file);
   const std::string data = settings.data_dir.empty() ? "" : store::DataDirectory::problem_of(settings.data_dir);
-  for (const std::string& problem :
-       {out.credentials.tokens.problem, out.credentials.tls.problem, audit, data, parts::Parts::problem_of(settings)})
+  for (const std::string& problem : {out.credentials.tokens.problem, out.credentials.tls.problem,
+                                     out.credentials.checks.problem, audit, data, parts::Parts::problem_of(settings)})
     if (!problem.empty()) throw StartRefused(problem);
   return out;
 }

@@ -2,11 +2,13 @@
 
 #include <arpa/inet.h>
 
+#include <algorithm>
 #include <cstdio>
 #include <random>
 
 #include "server/api/common/check_refusal.hpp"
 #include "server/api/common/conflict.hpp"
+#include "server/core/base/record.hpp"
 
 namespace muster::api::v1 {
 namespace {
@@ -36,6 +38,14 @@ void note_refusal_by_setting(Access& access, const Request& request,
     access.note_refused_request(request, unknown_address_refusal());
 }
 
+bool drop_verification(model::Instance& instance, const core::EntryPtr& known) {
+  const auto verifies = [](const model::Check& check) { return check.options.verifies(); };
+  if (std::ranges::none_of(instance.checks, verifies)) return false;
+  if (known && std::ranges::any_of(core::checks_of(known->record), verifies)) return false;
+  for (model::Check& check : instance.checks) check.options.verification = model::CheckOptions::Verification::off;
+  return true;
+}
+
 std::string pick_id(const model::Instance& instance) {
   if (instance.port.number == 0) return random_id();
   const bool is_ipv6 = instance.address.find(':') != std::string::npos;
@@ -58,6 +68,8 @@ std::vector<std::string> warnings_of(const core::Key& key, const Requested& requ
     warnings.emplace_back("The name of the service has blanks around it, so callers do not find it without them.");
   if (!outcome.other_host.empty()) warnings.push_back(conflict_text(outcome, may_read));
   if (!outcome.unresolved_name.empty()) warnings.push_back(unresolved_name_warning(outcome));
+  if (requested.verification_dropped)
+    warnings.emplace_back("check.verify is ignored: the node has no checks.ca_file, so no certificate is verified.");
   if (outcome.only_in_memory)
     warnings.emplace_back("This node has no data_dir. If all nodes restart, the instance is lost.");
   if (requested.got_proxy_address)

@@ -148,6 +148,9 @@ void Writes::register_instance(const ExchangePtr& exchange) {
   command.key = exchange->key;
   if (!context.id) command.key.id = pick_id(registration->instance);
   registration->instance.node_choice = model::NodeChoice::avoids_isolated;
+  const bool verification_dropped =
+      !registration->instance.checks.empty() && !settings_.can_verify_checks &&
+      drop_verification(registration->instance, registry_.core().instance(command.key).entry);
   command.payload = model::pack(registration->instance);
   command.reported = registration->status;
   command.lease = registration->lease;
@@ -156,7 +159,8 @@ void Writes::register_instance(const ExchangePtr& exchange) {
   if (options.dry_run) return respond_to_dry_run(exchange, registry_, settings_, std::move(command));
   const Requested requested{
       registration->lease, registration->address_given,
-      !registration->address_given && is_from_silent_proxy(exchange->request, settings_.trusted_proxies)};
+      !registration->address_given && is_from_silent_proxy(exchange->request, settings_.trusted_proxies),
+      verification_dropped};
   auto done = [this, exchange, options, requested, key = command.key, sent = command.payload,
                address = registration->instance.address](core::Outcome outcome) {
     if (const auto problem = options.spare ? spare_room_problem(outcome) : outcome_problem(outcome))

@@ -1,6 +1,7 @@
 #include "server/app/registry/checked_instances.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <memory>
 #include <set>
 #include <utility>
@@ -14,6 +15,10 @@ namespace {
 constexpr std::string_view only_in_memory =
     "this node has checked instances, but no data_dir; if all nodes restart, they are lost, since nobody registers "
     "them again";
+constexpr std::string_view lacks_authorities =
+    "this node cannot run checks that verify their target, since it has no valid CA in checks.ca_file. If no node "
+    "has one, those instances keep their last status";
+constexpr std::chrono::minutes lacks_authorities_shown{2};
 
 /// The host name that the instance follows, and those to which its checks connect.
 std::set<std::string> names_to_resolve(const core::CheckTarget& target) {
@@ -48,8 +53,25 @@ void CheckedInstances::configure(const core::CheckSettings& settings) {
 }
 
 net::Checker& CheckedInstances::checker() {
-  if (!checker_) checker_.emplace(loop_, [this](core::Checked checked) { registry_.notify(std::move(checked)); });
-  return *checker_;
+  if (checker_) return *checker_;
+  net::Checker& made = checker_.emplace(loop_, [this](core::Checked checked) { receive(std::move(checked)); });
+  if (tls_) made.set_tls(tls_);
+  return made;
+}
+
+void CheckedInstances::set_tls(net::CheckTlsPtr tls) {
+  tls_ = std::move(tls);
+  if (tls_ && checker_) checker_->set_tls(tls_);
+}
+
+void CheckedInstances::receive(core::Checked checked) {
+  const model::CheckResult& result = checked.result;
+  if (result.outcome == model::CheckOutcome::not_allowed && result.status == model::CheckResult::no_authorities) {
+    const core::Monotonic now = registry_.monotonic();
+    if (std::exchange(lacks_authorities_until_, now + lacks_authorities_shown) < now)
+      log_->warn("{}", lacks_authorities);
+  }
+  registry_.notify(std::move(checked));
 }
 
 void CheckedInstances::after_earlier_writes(const core::Key& key, const std::function<void()>& write) {
@@ -141,8 +163,10 @@ void CheckedInstances::pass_on(CheckedWrite write) {
 }
 
 std::vector<std::string> CheckedInstances::warnings() const {
-  if (!store_.has_disk() && registry_.gauges().checked_instances > 0) return {std::string(only_in_memory)};
-  return {};
+  std::vector<std::string> out;
+  if (!store_.has_disk() && registry_.gauges().checked_instances > 0) out.emplace_back(only_in_memory);
+  if (registry_.monotonic() < lacks_authorities_until_) out.emplace_back(lacks_authorities);
+  return out;
 }
 
 std::vector<parts::Metric> CheckedInstances::metrics() const {

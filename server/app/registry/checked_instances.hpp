@@ -25,6 +25,8 @@ class CheckedInstances final : public parts::Reporter, CheckHandler {
   CheckedInstances& operator=(const CheckedInstances&) = delete;
 
   void configure(const core::CheckSettings& settings);
+  /// Null if the settings name no file for the TLS of checks.
+  void set_tls(net::CheckTlsPtr tls);
 
   std::vector<parts::Metric> metrics() const override;
   std::vector<std::string> warnings() const override;
@@ -33,6 +35,7 @@ class CheckedInstances final : public parts::Reporter, CheckHandler {
   using AddressesByName = std::map<std::string, std::vector<model::IpAddress>>;
 
   void run(std::vector<core::CheckRun> runs) override { checker().run(std::move(runs), allow_); }
+  void receive(core::Checked checked);
   void execute(CheckedWrite write) override;
   bool holds(const core::Key& key) const override { return held_.contains(key); }
   void after_earlier_writes(const core::Key& key, const std::function<void()>& write) override;
@@ -49,6 +52,8 @@ class CheckedInstances final : public parts::Reporter, CheckHandler {
   RegistryLoop& registry_;
   DurableStore& store_;
   net::Checker::Networks allow_;
+  net::CheckTlsPtr tls_;
+  core::Monotonic lacks_authorities_until_ = core::Monotonic::min();  ///< the end of that warning
   bool has_warned_ = false;
   /// For each registration that waits for its name or for the disk, the commands for that instance that came later.
   std::map<core::Key, std::vector<std::function<void()>>> held_;

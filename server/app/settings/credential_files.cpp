@@ -38,6 +38,14 @@ TlsFiles read_tls_files(const config::Tls& settings) {
   return out;
 }
 
+TlsFiles read_tls_files(const config::Checks& settings) {
+  TlsFiles out;
+  add_file(out.certificate, "checks.certificate_file", settings.certificate_file);
+  add_file(out.certificate, "checks.key_file", settings.key_file);
+  add_file(out.authorities, "checks.ca_file", settings.ca_file);
+  return out;
+}
+
 std::variant<TokensPtr, std::string> tokens_of(const FileTexts& files) {
   if (!files.problem.empty()) return files.problem;
   if (files.texts.empty()) return TokensPtr();
@@ -54,6 +62,20 @@ std::variant<net::TlsContextPtr, std::string> tls_context_of(const TlsFiles& fil
   net::TlsContext::Files pem{certificate.texts.at(0), certificate.texts.at(1), std::nullopt};
   if (!authorities.texts.empty()) pem.client_authorities = authorities.texts.front();
   return net::TlsContext::for_server(pem);
+}
+
+std::variant<net::CheckTlsPtr, std::string> check_tls_of(const TlsFiles& files) {
+  const auto& [certificate, authorities] = files;
+  if (!certificate.problem.empty()) return certificate.problem;
+  if (!authorities.problem.empty()) return authorities.problem;
+  if (certificate.texts.empty() && authorities.texts.empty()) return net::CheckTlsPtr();
+  net::CheckTls::Files pem;
+  if (!authorities.texts.empty()) pem.authorities = authorities.texts.front();
+  if (!certificate.texts.empty()) {
+    pem.certificates = certificate.texts.at(0);
+    pem.key = certificate.texts.at(1);
+  }
+  return net::CheckTls::from(pem);
 }
 
 }  // namespace muster::app

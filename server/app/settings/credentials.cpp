@@ -65,10 +65,12 @@ std::string renewal_warning(const net::TlsContext& tls) {
 }  // namespace
 
 Credentials::State Credentials::read(const config::Settings& settings) {
-  const Found found{read_tokens_file(settings.access.tokens_file), read_tls_files(settings.tls)};
+  const Found found{read_tokens_file(settings.access.tokens_file), read_tls_files(settings.tls),
+                    read_tls_files(settings.checks)};
   State out;
   update_from(out.tokens, found.tokens, tokens_of(found.tokens));
   update_from(out.tls, found.tls, tls_context_of(found.tls));
+  update_from(out.checks, found.checks, check_tls_of(found.checks));
   return out;
 }
 
@@ -77,23 +79,25 @@ Credentials::Credentials(boost::asio::io_context& loop, Log& log, const config::
     : log_(log),
       tokens_file_(settings.access.tokens_file),
       tls_files_(settings.tls),
+      check_files_(settings.checks),
       state_(std::move(state)),
       tls_in_use_(state_.tls.files),
       changed_(std::move(changed)),
       timer_(loop) {
-  if (!state_.tokens.value && !state_.tls.value) return;
+  if (!state_.tokens.value && !state_.tls.value && !state_.checks.value) return;
   reader_.emplace(loop, log, 1);
   check_later();
 }
 
 Credentials::Found Credentials::read_files() const {
-  return {read_tokens_file(tokens_file_), read_tls_files(tls_files_)};
+  return {read_tokens_file(tokens_file_), read_tls_files(tls_files_), read_tls_files(check_files_)};
 }
 
 void Credentials::reload() {
   last_found_ = read_files();
   apply_tokens(last_found_.tokens);
   apply_tls(last_found_.tls);
+  apply_checks(last_found_.checks);
   remind();
 }
 
@@ -105,7 +109,8 @@ void Credentials::check_later() {
     reader_->submit(
         [this] {
           for (const std::string& path :
-               {tokens_file_, tls_files_.certificate_file, tls_files_.key_file, tls_files_.client_ca_file})
+               {tokens_file_, tls_files_.certificate_file, tls_files_.key_file, tls_files_.client_ca_file,
+                check_files_.ca_file, check_files_.certificate_file, check_files_.key_file})
             config::refresh_if_pipe(path, credential_bytes_max + 1);
           return read_files();
         },
@@ -115,6 +120,7 @@ void Credentials::check_later() {
           const Found before = std::exchange(last_found_, std::move(*found));
           if (before.tokens == last_found_.tokens) apply_tokens(before.tokens);
           if (before.tls == last_found_.tls) apply_tls(before.tls);
+          if (before.checks == last_found_.checks) apply_checks(before.checks);
           remind();
         });
   });
@@ -166,10 +172,19 @@ std::string Credentials::switch_tls(const TlsFiles& files, net::TlsContext::Time
   return {};
 }
 
+void Credentials::apply_checks(const TlsFiles& files) {
+  if (files == state_.checks.files || !update_from(state_.checks, files, check_tls_of(files))) return;
+  changed_();
+  log_->info("read the TLS files of checks");
+}
+
 std::vector<std::string> Credentials::State::warnings() const {
   std::vector<std::string> out;
   if (!tokens.problem.empty()) out.push_back(tokens_warning(tokens.problem));
   if (!tls.problem.empty()) out.push_back(tls_warning(tls.problem));
+  if (!checks.problem.empty()) out.push_back(tls_warning(checks.problem));
+  if (checks.value)
+    for (std::string& warning : checks.value->warnings(net::present_second())) out.push_back(std::move(warning));
   if (!lost_names.empty())
     out.push_back("tls.certificate_file lacks names that the earlier certificate had: " + lost_names +
                   ". Clients that use them cannot connect. This warning ends with the next certificate or a restart");
@@ -200,12 +215,13 @@ core::WallMs Credentials::certificate_expiry_ms() const {
 
 std::vector<parts::Metric> Credentials::metrics() const {
   return {file_error_metric("tokens", !state_.tokens.problem.empty()),
-          file_error_metric("tls", !state_.tls.problem.empty())};
+          file_error_metric("tls", !state_.tls.problem.empty() || !state_.checks.problem.empty())};
 }
 
 std::vector<peer::Fault> Credentials::faults() const {
   std::vector<peer::Fault> out;
-  if (!state_.tls.problem.empty()) out.push_back(unusable_file_fault("tls", tls_warning(state_.tls.problem)));
+  for (const std::string& problem : {state_.tls.problem, state_.checks.problem})
+    if (!problem.empty()) out.push_back(unusable_file_fault("tls", tls_warning(problem)));
   if (!state_.tokens.problem.empty())
     out.push_back(unusable_file_fault("tokens", tokens_warning(state_.tokens.problem)));
   if (const auto& tls = state_.tls.value; tls && time_left(*tls) <= alarming_expiry)

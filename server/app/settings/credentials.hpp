@@ -24,13 +24,14 @@ struct FromFiles {
   std::string problem;  ///< what was wrong with them
 };
 
-/// Keeps the tokens and the TLS context up to date with their files. A wrong file changes nothing, and keeps no other
+/// Keeps the tokens and the TLS contexts up to date with their files. A wrong file changes nothing, and keeps no other
 /// from being used. Call every member on the loop.
 class Credentials final : public parts::Reporter {
  public:
   struct State {
     FromFiles<TokensPtr, FileTexts> tokens;
     FromFiles<net::TlsContextPtr, TlsFiles> tls;
+    FromFiles<net::CheckTlsPtr, TlsFiles> checks;
     std::string lost_names;  ///< that the certificate lacks, although the one before it had them
 
     /// What an operator must do: wrong files, no tokens, a certificate that expires.
@@ -61,6 +62,7 @@ class Credentials final : public parts::Reporter {
   struct Found {
     FileTexts tokens;
     TlsFiles tls;
+    TlsFiles checks;
   };
 
   Found read_files() const;
@@ -68,11 +70,13 @@ class Credentials final : public parts::Reporter {
   void apply_tokens(const FileTexts& files);
   void apply_tls(const TlsFiles& files);
   std::string switch_tls(const TlsFiles& files, net::TlsContext::Time now);
+  void apply_checks(const TlsFiles& files);
   void remind();
 
   Log& log_;
   const std::string tokens_file_;
   const config::Tls tls_files_;
+  const config::Checks check_files_;
   State state_;
   TlsFiles tls_in_use_;
   net::TlsContext::Time retry_tls_at_ = net::TlsContext::Time::max();  ///< when refused files may become usable

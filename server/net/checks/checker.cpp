@@ -20,6 +20,7 @@
 #include "server/net/checks/dialogue.hpp"
 #include "server/net/checks/host_names.hpp"
 #include "server/net/checks/redirect.hpp"
+#include "server/net/tls/tls_context.hpp"
 
 namespace muster::net {
 namespace {
@@ -45,15 +46,10 @@ constexpr std::chrono::milliseconds registration_look_up_patience{1500};
 /// does not count, since another node may have moved the instance meanwhile.
 constexpr std::chrono::seconds late_answer_slack{10};
 
-/// A check verifies no certificate, so refusing the protocols, ciphers and keys of old servers would protect nothing.
-asio::ssl::context tls_context_of_checks() {
-  asio::ssl::context out(asio::ssl::context::tls_client);
-  SSL_CTX* const context = out.native_handle();
-  SSL_CTX_set_security_level(context, 0);
-  SSL_CTX_ctrl(context, SSL_CTRL_SET_MIN_PROTO_VERSION, TLS1_VERSION, nullptr);
-  SSL_CTX_set_cipher_list(context, "ALL:!aNULL");
-  SSL_CTX_set_options(context, SSL_OP_ALL | SSL_OP_LEGACY_SERVER_CONNECT);
-  return out;
+/// Whether the other side has ended TLS with an alert.
+bool is_tls_alert(const error_code& error) {
+  return error.category() == asio::error::get_ssl_category() &&
+         ERR_GET_REASON(static_cast<unsigned long>(error.value())) >= SSL_AD_REASON_OFFSET;
 }
 
 /// Where a check may connect, in the order to try.
@@ -106,13 +102,15 @@ class CheckConnection : public std::enable_shared_from_this<CheckConnection> {
     co_return dialed.outcome;
   }
 
-  awaitable<bool> shake_hands(asio::ssl::context& context, const core::CheckTarget& target) {
-    SSL* const session = tls_.emplace(socket_, context).native_handle();
-    if (std::string name = tls_name_of(target); !name.empty())
-      SSL_ctrl(session, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
-    static constexpr std::array<unsigned char, 3> http2{2, 'h', '2'};
-    if (target.check.kind == model::CheckKind::grpc) SSL_set_alpn_protos(session, http2.data(), http2.size());
+  awaitable<bool> shake_hands(const CheckTls& rules, const core::CheckTarget& target) {
+    SSL* const session = tls_.emplace(socket_, rules.new_session(target)).native_handle();
+    const auto note_request = [](SSL*, void* asked) {
+      *static_cast<bool*>(asked) = true;
+      return 1;
+    };
+    SSL_set_cert_cb(session, note_request, &was_asked_for_certificate_);
     const auto [error] = co_await tls_->async_handshake(asio::ssl::stream_base::client, with_error);
+    if (error) tls_failure_ = verification_failure(session).value_or(failure_of_handshake());
     co_return !error;
   }
 
@@ -132,13 +130,21 @@ class CheckConnection : public std::enable_shared_from_this<CheckConnection> {
       got = co_await tls_->async_read_some(asio::buffer(buffer_), with_error);
     else
       got = co_await socket_.async_read_some(asio::buffer(buffer_), with_error);
+    // In TLS 1.3, a server judges the client's certificate only after the client has finished its handshake.
+    if (received_ == 0 && is_tls_alert(std::get<0>(got))) tls_failure_ = failure_of_handshake();
     received_ += std::get<1>(got);
     co_return std::string_view(buffer_.data(), received_ > response_bytes_max ? 0 : std::get<1>(got));
   }
 
-  CheckResult failure() const { return {timed_out_ ? CheckOutcome::timed_out : CheckOutcome::bad_response}; }
+  CheckResult failure() const {
+    return timed_out_ ? CheckResult{CheckOutcome::timed_out} : CheckResult{CheckOutcome::bad_response, tls_failure_};
+  }
 
  private:
+  std::uint16_t failure_of_handshake() const {
+    return was_asked_for_certificate_ ? CheckResult::client_certificate_refused : CheckResult::tls_failed;
+  }
+
   /// The next read shows a failure.
   awaitable<void> write(const std::string& bytes) {
     if (tls_)
@@ -153,6 +159,8 @@ class CheckConnection : public std::enable_shared_from_this<CheckConnection> {
   std::array<char, 4096> buffer_;
   std::size_t received_ = 0;
   bool timed_out_ = false;
+  bool was_asked_for_certificate_ = false;
+  std::uint16_t tls_failure_ = 0;  ///< see CheckResult::status
 };
 
 }  // namespace
@@ -168,6 +176,11 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
 
   /// Any thread.
   void spawn(awaitable<void> task) { asio::co_spawn(own_loop_, std::move(task), asio::detached); }
+
+  awaitable<void> set_tls(CheckTlsPtr tls) {
+    tls_ = std::move(tls);
+    co_return;
+  }
 
   awaitable<void> run_all(std::vector<core::CheckRun> runs, Networks allow) {
     for (core::CheckRun& each : runs) spawn(run(std::move(each), allow));
@@ -255,6 +268,9 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
     const auto deadline = std::chrono::steady_clock::now() + target.check.timeout();
     const bool is_http = target.check.kind == model::CheckKind::http || target.check.kind == model::CheckKind::https;
     for (unsigned redirects = 0;; ++redirects) {
+      // What this node lacks says nothing about the instance. The other nodes are asked instead.
+      if (target.tls && target.check.options.verifies() && !tls_->can_verify(present_second()))
+        co_return CheckResult{CheckOutcome::not_allowed, CheckResult::no_authorities};
       const auto connection = std::make_shared<CheckConnection>(own_loop_);
       const CheckOutcome connected = co_await connection->connect(addresses, target, deadline);
       if (connected != CheckOutcome::passed) co_return CheckResult{connected};
@@ -262,6 +278,9 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
       addresses.assign(1, target.address);
       std::string location;
       CheckResult result = co_await attempt(*connection, target, location);
+      if (result.outcome == CheckOutcome::bad_response && result.status == CheckResult::client_certificate_refused &&
+          tls_->has_outdated_certificate(present_second()))
+        co_return CheckResult{CheckOutcome::not_allowed, CheckResult::own_certificate_outdated};
       if (is_http && (result.passed() || result.is_answer())) spawn(read_rest(connection));
       std::optional<core::CheckTarget> next = redirected(target, result.status, location);
       if (!next || redirects == redirects_max) co_return result;
@@ -276,7 +295,7 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
 
   awaitable<CheckResult> attempt(CheckConnection& connection, const core::CheckTarget& target, std::string& location) {
     if (target.tls) {
-      const bool secured = co_await connection.shake_hands(tls_, target);
+      const bool secured = co_await connection.shake_hands(*tls_, target);
       if (!secured) co_return connection.failure();
     }
     if (target.check.kind == model::CheckKind::tcp) co_return CheckResult{CheckOutcome::passed};
@@ -305,7 +324,7 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
 
   asio::io_context& loop_;
   const std::function<void(core::Checked)> done_;
-  asio::ssl::context tls_ = tls_context_of_checks();
+  CheckTlsPtr tls_ = std::make_shared<const CheckTls>();
   asio::io_context own_loop_{1};
   HostNames names_{own_loop_};
   asio::steady_timer results_timer_{own_loop_};
@@ -319,6 +338,10 @@ Checker::Checker(asio::io_context& loop, std::function<void(core::Checked)> done
 
 Checker::~Checker() {
   worker_->stop();
+}
+
+void Checker::set_tls(CheckTlsPtr tls) {
+  worker_->spawn(worker_->set_tls(std::move(tls)));
 }
 
 void Checker::run(std::vector<core::CheckRun> runs, Networks allow) {

@@ -19,9 +19,15 @@ std::string sendable_name(std::string name) {
 
 }  // namespace
 
+const std::string& certified_name_of(const core::CheckTarget& target) {
+  const model::CheckOptions& options = target.check.options;
+  for (const std::string* name : {&options.server_name, &options.verified_name, &target.host_name})
+    if (!name->empty()) return *name;
+  return target.address;
+}
+
 std::string tls_name_of(const core::CheckTarget& target) {
-  const std::string& given = target.check.options.server_name;
-  return sendable_name(given.empty() ? target.host_name : given);
+  return sendable_name(certified_name_of(target));
 }
 
 bool is_header(std::string_view line, std::string_view name) {

@@ -26,6 +26,8 @@ std::unique_ptr<Dialogue> http_dialogue(const core::CheckTarget& target);
 /// Calls grpc.health.v1.Health/Check. It passes with SERVING.
 std::unique_ptr<Dialogue> grpc_dialogue(const core::CheckTarget& target);
 
+/// The name or IP address that the certificate of the target should have.
+const std::string& certified_name_of(const core::CheckTarget& target);
 /// The name for the TLS handshake, or nothing.
 std::string tls_name_of(const core::CheckTarget& target);
 /// Whether a header line has this name.

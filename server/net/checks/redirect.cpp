@@ -62,6 +62,7 @@ bool move_to(const model::UrlParts& url, core::CheckTarget& target) {
     return false;
   std::erase_if(headers, is_host);
   target.host_name = url.host;
+  target.check.options.verified_name.clear();
   target.port = url.port;
   target.tls = url.scheme == "https";
   return true;

@@ -141,7 +141,7 @@ class Definitions(musterd.DaemonTest):
         secure.tls.sni_callback = lambda _socket, name, _context: names.append(name)
         self.assertEqual(self.result(TCP=f":{secure.port}", TCPUseTLS=True, TLSServerName="db.invalid"), "passed")
         self.assertEqual(names[0], "db.invalid")
-        self.assertIn("no response", self.result(TCP=f":{plain.port}", TCPUseTLS=True))
+        self.assertIn("TLS handshake failed", self.result(TCP=f":{plain.port}", TCPUseTLS=True))
         grpc = self.enterContext(GrpcTarget({"": 1}))
         self.consul.register("rpc", Port=grpc.port, Tags=["secure=true"],
                              Check={"GRPC": f":{grpc.port}", "Interval": "1h"})
