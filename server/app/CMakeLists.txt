@@ -29,6 +29,7 @@ target_sources(muster_app PRIVATE
   cluster/watcher_links.cpp
   cluster/watchers_document.cpp
   events/audit.cpp
+  events/audit_access.cpp
   events/audit_lines.cpp
   events/change_details.cpp
   events/empty_services.cpp
@@ -92,6 +93,7 @@ target_sources(muster_app PRIVATE
   status/refusal_report.cpp
   status/retire_requests.cpp
   status/snapshot_requests.cpp
+  status/token_expiry.cpp
   command_line.cpp
   configuration_watch.cpp
   run_daemon.cpp

@@ -104,9 +104,12 @@ Server::Server(CommandLine command_line, config::Loaded configuration, Log& log,
   checked_.configure(core_settings_now().checks);
   detect_crashes();
   watch_overload();
+  if (const std::string& file = configuration_.settings.audit.file; !file.empty()) {
+    Audit& audit = audit_.emplace(loop_, log_, file, origin_);
+    registry_.set_audit(audit);
+    access_audit_.emplace(audit, configuration_.settings.data_dir, origin_.node);
+  }
   apply_credentials();
-  if (const std::string& file = configuration_.settings.audit.file; !file.empty())
-    registry_.set_audit(audit_.emplace(loop_, log_, file, origin_));
 }
 
 Server::~Server() {
@@ -209,6 +212,9 @@ void Server::join_cluster() {
   cluster_->isolation().inform(apis_.send_away());
   cluster_->watchers().on_watchers(
       [this](const model::Origin& from, peer::WatchersMessage message) { census_.receive(from, std::move(message)); });
+  cluster_->on_linked([this](const net::PeerInfo& peer) {
+    if (access_audit_) access_audit_->note_link(peer);
+  });
   net_.set_upgrades(&cluster_->peers());
   cluster_->share_settings(settings, credentials_.state().tokens.value.get());
   cluster_->list().configure(settings.cluster);
@@ -224,11 +230,11 @@ void Server::start_reporting() {
   damaged_data_.emplace(loop_, log_, registry_, cluster_->notices(), configuration_.settings.data_dir);
   // Their warnings are shown in this order.
   const NodeStatus::Reporters reporters{
-      &credentials_,   &secrets_,     &cluster_->settings(),  &parts_,
-      &checked_,       &store_,       &*damaged_data_,        &audit_report_,
-      snapshots,       &*data_wait_,  &configuration_watch_,  &cluster_->list().file(),
-      &memory_watch_,  &near_limits_, &configuration_report_, &attention_,
-      &refusal_report_};
+      &credentials_,    &secrets_,     &cluster_->settings(),  &parts_,
+      &checked_,        &store_,       &*damaged_data_,        &audit_report_,
+      snapshots,        &*data_wait_,  &configuration_watch_,  &cluster_->list().file(),
+      &memory_watch_,   &near_limits_, &configuration_report_, &attention_,
+      &refusal_report_, &token_expiry_};
   const ThisNode self{.origin = origin_,
                       .started_ms = started_ms_,
                       .started = started_,
@@ -334,6 +340,7 @@ std::unique_ptr<api::TakenNames> Server::index_taken_names() {
 
 api::Access::Sources Server::access_sources() {
   return {.now = [] { return Clock::monotonic(); },
+          .wall_ms = Clock::wall_ms,
           .has_instances = [this](const std::string& service) { return registry_.core().has_instances(service); },
           .refused =
               [this](const api::Request& request, api::RefusalReason reason, const api::Problem& problem) {
@@ -356,8 +363,15 @@ api::Access::Sources Server::access_sources() {
 void Server::apply_credentials() {
   net_.set_tls(credentials_.state().tls.value);
   access_.set_tokens(credentials_.state().tokens.value);
-  net_.check_watchers([this](api::Connection& connection) { return access_.may_still_read(connection); });
+  close_what_is_not_allowed();
+  token_expiry_.review();
+  checked_.set_tls(credentials_.state().checks.value);
+  if (access_audit_) access_audit_->note_tokens(credentials_.state().tokens.value.get());
   if (cluster_) cluster_->share_settings(configuration_.settings, credentials_.state().tokens.value.get());
+}
+
+void Server::close_what_is_not_allowed() {
+  net_.check_watchers([this](api::Connection& connection) { return access_.may_still_read(connection); });
 }
 
 void Server::log_exposure() {
@@ -459,6 +473,7 @@ net::Limits Server::connection_limits() {
     note_refused_head(head, refusal.status);
     api::eureka::EurekaApi::adapt_refusal(head, refusal);
   };
+  limits.client_of = [this](const api::Request& head) { return access_.client_of(head); };
   limits.too_large = [this](const core::Caller& caller) {
     access_.warn(caller, "batch refused", "it is too large; raise http.body_bytes above 16 MiB");
   };

@@ -17,6 +17,7 @@
 #include "server/app/cluster/watcher_census.hpp"
 #include "server/app/command_line.hpp"
 #include "server/app/configuration_watch.hpp"
+#include "server/app/events/audit_access.hpp"
 #include "server/app/events/event_log.hpp"
 #include "server/app/memory/memory_watch.hpp"
 #include "server/app/process/background.hpp"
@@ -38,6 +39,7 @@
 #include "server/app/status/refusal_report.hpp"
 #include "server/app/status/retire_requests.hpp"
 #include "server/app/status/snapshot_requests.hpp"
+#include "server/app/status/token_expiry.hpp"
 #include "server/net/checks/prober.hpp"
 #include "server/net/server.hpp"
 #include "server/parts/parts.hpp"
@@ -71,6 +73,7 @@ class Server {
   std::unique_ptr<api::TakenNames> index_taken_names();
   api::Access::Sources access_sources();
   void apply_credentials();
+  void close_what_is_not_allowed();
   void log_exposure();
   std::string scheme() const { return credentials_.scheme(configuration_.settings.tls); }
   HistorySettings history_settings();
@@ -106,6 +109,7 @@ class Server {
   EventLog events_;
   std::optional<Audit> audit_;
   AuditReport audit_report_{audit_};
+  std::optional<AccessAudit> access_audit_;
   std::optional<SavedState> saved_;  ///< the state read from disk, until the registry has loaded it
   const std::uint64_t unusable_saved_records_ = saved_ ? saved_->unusable : 0;
   const std::optional<store::EmptyMark> empty_mark_ = mark_empty_start(configuration_.settings, saved_);
@@ -124,6 +128,7 @@ class Server {
   RefusalReport refusal_report_{registry_.refusals()};
   net::Server net_;
   Credentials credentials_;
+  TokenExpiry token_expiry_{loop_, access_, [this] { close_what_is_not_allowed(); }};
   ConfigurationWatch configuration_watch_{loop_, log_, command_line_, inputs_.exposed_by};
   LoopWatch watch_;
   Retirements retirements_;
