@@ -123,6 +123,8 @@ int show_whoami(const Arguments& arguments) {
   Table table({"", ""});
   table.add({"Identity", me["identity"] ? me["identity"].text() + ", by " + me["authenticated_by"].text() : "none"});
   table.add({"Roles", roles.empty() ? "none" : roles + (me["access_control"] ? "" : " (the node checks no tokens)")});
+  if (me["expires_at"]) table.add({"Expires", me["expires_at"].text()});
+  if (me["networks"]) table.add({"Networks", joined(me["networks"])});
   table.add({"Address", me["address"].text()});
   table.add({"Node", session.node()});
   table.print();

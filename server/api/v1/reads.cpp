@@ -96,6 +96,12 @@ void Reads::whoami(const ExchangePtr& exchange) {
   for (const std::string& role : standing.roles) out.text(role);
   out.close_array();
   if (standing.matching == Matching::by_parts) out.boolean("patterns_by_parts", true);
+  if (standing.limits.expires_ms) out.time("expires_at", *standing.limits.expires_ms);
+  if (!standing.limits.networks.empty()) {
+    out.key("networks").open_array();
+    for (const std::string& network : standing.limits.network_texts()) out.text(network);
+    out.close_array();
+  }
   out.close_object();
   respond_document(*exchange, std::move(text));
 }
