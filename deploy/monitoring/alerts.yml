@@ -254,6 +254,14 @@ groups:
           description: "Overwrite tls.certificate_file and tls.key_file; that needs no restart."
           runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#what-if-a-certificate-expires'
 
+      - alert: MusterTokenExpires
+        expr: min by (job, namespace, identity) (muster_token_expiry_seconds) - time() < 14 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "A token of {{ $labels.identity }} is in use, and expires within 14 days or has expired."
+          description: "Give the clients a new token, and revoke the old one. Or move its date in the tokens file of every node."
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#what-if-a-token-expires'
+
       - alert: MusterRequestsRefused
         expr: rate(muster_access_refused_total[5m]) > 1
         for: 5m

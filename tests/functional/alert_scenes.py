@@ -5,6 +5,7 @@ import re
 import signal
 import tempfile
 import threading
+from datetime import date, timedelta
 from pathlib import Path
 from typing import NamedTuple
 
@@ -36,6 +37,10 @@ def break_snapshots(node):
     register(node, "more", "m1")
 
 
+def accepts(node, token):
+    assert node.get("/v1/whoami", Authorization=f"Bearer {token}").status == 200
+
+
 def of_one_node():
     with tempfile.TemporaryDirectory() as folder:
         credentials = Credentials(Path(folder))
@@ -47,6 +52,9 @@ def of_one_node():
             node.start(wait_ready=False)
             yield Scene(node, ["MusterCertificateExpires", "has a certificate that expires soon",
                                "MusterJavaPeerBehind", "cannot send changes to a Eureka server"])
+            token = credentials.token("shop", "read", f"expires:{date.today() + timedelta(days=9)}")
+            musterd.eventually(SECONDS, lambda: accepts(node, token))
+            yield Scene(node, ["MusterTokenExpires", "the token of shop expires at"])
             with node.connect(token=None) as connection:
                 for _ in range(70):
                     connection.exchange("DELETE", path("a", "a"), {}, None)

@@ -36,6 +36,8 @@ constexpr auto alert_rules = std::to_array<AlertRule>({
     {"MusterLinkMissing", false, about_nodes, "Check the network and the firewalls between the two."},
     {"MusterCertificateExpires", false, "what-if-a-certificate-expires",
      "Overwrite tls.certificate_file and tls.key_file; that needs no restart."},
+    {"MusterTokenExpires", false, "what-if-a-token-expires",
+     "Give the clients a new token, and revoke the old one. Or move its date in the tokens file of every node."},
     {"MusterDataDamaged", true, "what-if-data-is-damaged",
      "Check the checked instances and the drains, or restore a backup. Then remove the damaged files."},
     {"MusterSnapshotsFail", false, "why-can-a-node-not-use-a-file",

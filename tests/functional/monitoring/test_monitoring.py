@@ -168,6 +168,7 @@ class WithNodes(unittest.TestCase):
             (healthy().set("muster_file_error.*tokens", 1), "FileUnusable"),
             (healthy().set("muster_configuration_not_applied", 1), "ConfigurationNotApplied"),
             (healthy().set("muster_tls_certificate_expiry_seconds", 13 * 86400), "CertificateExpires"),
+            (healthy().add("muster_token_expiry_seconds", 'instance="n0",identity="a"', 13 * 86400), "TokenExpires"),
             (healthy().set("muster_access_refused_total", lambda step: step * STEP_S * 2), "RequestsRefused"),
             (healthy().set("muster_access_throttled_total", lambda step: step), "ClientsThrottled"),
             (healthy().set("muster_refused_registrations", 1), "RegistrationRefused"),
@@ -216,6 +217,7 @@ class WithNodes(unittest.TestCase):
             Series(self.nodes).set("muster_file_error", 1, range(8, 10)).case("a file is being replaced"),
             Series(self.nodes).set("muster_eureka_peer_up", 0, range(8, 20)).case("a Java server restarts"),
             Series(self.nodes).set("muster_tls_certificate_expiry_seconds", 15 * 86400).case("15 days are left"),
+            Series(self.nodes).add("muster_token_expiry_seconds", 'instance="n0"', 15 * 86400).case("a token"),
         ])
 
     def test_prometheus_loads_the_rules_and_has_data_for_the_dashboard(self):
