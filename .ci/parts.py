@@ -181,6 +181,7 @@ REAL_PROGRAMS = [
     *(interop(f"newest-{name}", (f"client/{name}/", "client/testdata/", "tests/functional/thin_clients/",
                                  "tests/interop/newest/"), reads=(*NATIVE, "docs/clients/*.md"))
       for name in ("node", "python", "go")),
+    interop("newest-openssl", ("server/net/tls/", "server/net/checks/", "tests/interop/newest/")),
     interop("newest-spring", (*STARTER, "tests/interop/newest/"),
             reads=(*EUREKA, "client/testdata/", "docs/clients/*.md")),
     *(interop(f"{prefix}spring-balancer", (*SPRING_BALANCER, *more),

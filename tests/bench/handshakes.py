@@ -13,7 +13,7 @@ import load
 import population as people
 
 # The only group that a client offers, with OpenSSL's name.
-GROUPS = {"X25519": "X25519", "P-384": "secp384r1"}
+GROUPS = {"X25519": "X25519", "P-384": "secp384r1", "X25519MLKEM768": "X25519MLKEM768"}
 
 
 def configure_groups(groups):

@@ -4,6 +4,7 @@ import base64
 import contextlib
 import http.client
 import resource
+import ssl
 import subprocess
 import sys
 import time
@@ -120,6 +121,20 @@ def beside_nginx(options, work, say):
     return figures
 
 
+def hybrid_cost(options, work, say):
+    """Full handshakes with and without the post-quantum group. LD_LIBRARY_PATH can name a newer OpenSSL."""
+    if ssl.OPENSSL_VERSION_INFO < (3, 5):
+        say(f"    left out: {ssl.OPENSSL_VERSION} lacks the group")
+        return []
+    credentials, groups = Credentials(work), ("X25519", "X25519MLKEM768", "P-384")
+    with filled_node(work / "hybrid", credentials.options(), credentials.admin, size=1) as node:
+        rounds = [[1e6 / handshakes.rate(node, group, options.seconds) for group in groups]
+                  for _ in range(options.rounds)]
+    return [*(Figure(f"CPU time of a handshake with {group}", "us", list(times))
+              for group, times in zip(groups, zip(*rounds))),
+            Figure("what the post-quantum group adds", "us", [hybrid - plain for plain, hybrid, _ in rounds])]
+
+
 def idle_memory(options, work, say):
     """How much the resident memory grows for each connection that has sent one heartbeat."""
     credentials, pairs = Credentials(work), []
@@ -200,7 +215,7 @@ def floods(options, work, say):
     return figures
 
 
-ROWS = {"tls": beside_nginx, "memory": idle_memory, "token": token_cost, "flood": floods}
+ROWS = {"tls": beside_nginx, "hybrid": hybrid_cost, "memory": idle_memory, "token": token_cost, "flood": floods}
 
 
 def main():

@@ -105,7 +105,7 @@ class Coverage(unittest.TestCase):
             self.assertIn(f"newest-{name}", self.selected_by(f"client/{name}/a"))
         self.assertEqual([part.name for part in parts.EVERY_COMMIT if part.name.startswith("newest-")], [])
         pinned = re.findall(r"(?m)^newest_(\w+)=(.+)", (ROOT / "tests/interop/newest/needs.sh").read_text("utf-8"))
-        self.assertEqual(len(pinned), 6)
+        self.assertEqual(len(pinned), 7)
         page = (ROOT / "docs/reference/tested.md").read_text("utf-8").lower()
         for name, version in pinned:
             self.assertIn(f"{name.replace('_', ' ')} {version}", page)

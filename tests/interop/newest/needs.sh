@@ -7,6 +7,7 @@ newest_node=26.10.0
 newest_undici=8.14.1
 newest_python=3.15.1
 newest_go=1.27.5
+newest_openssl=3.6.5
 newest_spring_boot=4.2.1
 newest_spring_cloud=2026.0.1
 
@@ -67,6 +68,11 @@ run_newest_go() {
   run_test go test -count=1 ./...
   python_test "$root/tests/interop/grpc_module.py"
   run_scenarios go
+}
+
+run_newest_openssl() {
+  need_conda_language openssl "$newest_openssl"
+  python_test "$root/tests/interop/newest/test_key_exchange.py"
 }
 
 # The starter is compiled with the oldest Spring that it supports, and so are its unit tests. This runs that jar in a
