@@ -38,7 +38,8 @@ persistence:
   size: 1Gi
   storageClass: ""  # the cluster's default
 
-# Exposes the nodes to machines, with the Service NAME-external, and NAME-external-dns if DNS is on.
+# Exposes the nodes to machines, with the Service NAME-external, and NAME-external-dns if DNS is on. Put the pod
+# network into settings.cluster.allow, so that no machine can join as a node.
 external:
   enabled: false
   type: LoadBalancer  # or NodePort
@@ -48,7 +49,8 @@ external:
   # Fixed numbers, such as {https: 30761, nacos: 30848, consul: 30500, dns: 30600}. With the type NodePort, Nacos's API
   # needs `nacos`, and its gRPC port is that plus 1000. So it can be at most 31767 in the usual range of node ports.
   nodePorts: {}
-  # Local keeps the clients' addresses, which the nodes need for dns.allow, rate limits and default addresses.
+  # Local keeps the clients' addresses, which the nodes need for cluster.allow, dns.allow, the networks of
+  # tokens, rate limits and default addresses.
   trafficPolicy: Local
 
 clusterDomain: cluster.local
