@@ -35,10 +35,10 @@ add_executable(muster_cli
   history/deployments.cpp
   history/episodes.cpp
   history/event_pages.cpp
+  history/failures.cpp
   history/gaps.cpp
   history/history.cpp
   history/node_episodes.cpp
-  history/outages.cpp
   history/packed_events.cpp
   history/period.cpp
   history/reading.cpp

@@ -16,7 +16,7 @@ bool replaces_itself(const InstanceEvent& event) {
          (event.is_new_incarnation && event.before == Listing::out_of_service && event.after != Listing::absent);
 }
 
-/// The arrivals, departures and replacements that somebody has wanted. A return after a failure is part of its outage,
+/// The arrivals, departures and replacements that somebody has wanted. A return after a failure is part of that,
 /// unless it brings another version.
 EventList planned_moves(ServiceEvents& service) {
   EventList out;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
-#include "client/cli/history/outages.hpp"
+#include "client/cli/history/failures.hpp"
 #include "client/cli/history/reading.hpp"
 #include "client/cli/history/rules.hpp"
 
@@ -56,7 +56,7 @@ Episodes episodes_of(PackedEvents& events, const Coverage& coverage) {
     episode.is_in_gap = episode.about != Episode::About::registry && is_interrupted(coverage.gaps, episode.from, until);
     out.list.push_back(std::move(episode));
   };
-  Outages outages(events.texts, coverage.gaps);
+  InstanceFailures failures(events.texts, coverage.gaps);
   for (auto first = all.begin(); first != all.end();) {
     const auto end = std::ranges::upper_bound(first, all.end(), first->service, {}, &InstanceEvent::service);
     ServiceEvents service{.texts = events.texts, .events = {first, end}};
@@ -65,11 +65,11 @@ Episodes episodes_of(PackedEvents& events, const Coverage& coverage) {
     std::sort(service.by_instance.begin(), service.by_instance.end(),
               [](const InstanceEvent* a, const InstanceEvent* b) { return a->id != b->id ? a->id < b->id : a < b; });
     add_decisions(service, add_deployments(service));
-    outages.add(service);
+    failures.add(service);
     for (Episode& episode : service.episodes) take(std::move(episode));
     first = end;
   }
-  outages.finish(take);
+  failures.finish(take);
   std::ranges::stable_sort(events.of_registry, {}, &RegistryEvent::from);
   std::vector<Episode> others;
   add_registry_episodes(events.of_registry, coverage.of_node, others);

@@ -144,9 +144,9 @@ void PackedEvents::add(const Document& event) {
 
 std::size_t PackedEvents::bytes() const {
   constexpr std::size_t instance_event_bytes = sizeof(InstanceEvent) + 20;  // with the lists that point to it
-  constexpr std::size_t outage_bytes = 32;
+  constexpr std::size_t failure_bytes = 32;
   constexpr std::size_t registry_event_bytes = 1'000;  // with its strings, and the episode that it may become
-  return texts.bytes() + of_instances.size() * instance_event_bytes + failures_ * outage_bytes +
+  return texts.bytes() + of_instances.size() * instance_event_bytes + failures_ * failure_bytes +
          of_registry.size() * registry_event_bytes;
 }
 

@@ -102,7 +102,7 @@ struct PackedEvents {
   std::vector<RegistryEvent> of_registry;
 
  private:
-  std::size_t failures_ = 0;  ///< at most so many outages can come of the events
+  std::size_t failures_ = 0;  ///< at most so many failures can come of the events
 };
 
 }  // namespace muster::cli::history

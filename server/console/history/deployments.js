@@ -13,7 +13,7 @@ const SIDE_BY_SIDE_MAX_MS = 60_000; // versions that first appear this close tog
  * @typedef {{episode: Episode, crashing: boolean}} Loop repeated failures, of one instance or of several
  */
 
-/** The arrivals, departures and replacements that somebody has wanted. A return after a failure is part of its outage,
+/** The arrivals, departures and replacements that somebody has wanted. A return after a failure is part of that,
  * unless it brings another version. @param {TimedEvent[]} events @returns {Move[]} */
 function plannedMoves(events) {
   /** @type {Map<unknown, TimedEvent>[]} */

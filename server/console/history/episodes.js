@@ -3,13 +3,13 @@
 /** @import {Gap} from '../lib/documents.js' */
 /** @import {Episode} from './bursts.js' */
 /** @import {TimedEvent} from './load.js' */
-/** @import {Outage} from './outages.js' */
+/** @import {Failure} from './failures.js' */
 import { burstsOf, inOrder, isOfRegistry } from './bursts.js';
 import { decisionEpisodes } from './decisions.js';
 import { deploymentEpisodes, nameDeploymentsOfLoops } from './deployments.js';
+import { crashEpisodes, remainingEpisodes } from './failures.js';
 import { credible, isInterrupted } from './gaps.js';
 import { registryEpisodes } from './node_episodes.js';
-import { crashEpisodes, remainingEpisodes } from './outages.js';
 
 /** Any later gap may hide the end of an open episode. @param {Episode} episode */
 const untilOf = ({ open, until }) => (open ? Infinity : until);
@@ -18,7 +18,7 @@ const untilOf = ({ open, until }) => (open ? Infinity : until);
  * @returns {Episode[]} the oldest first */
 export function episodesOf(events, named) {
   const gaps = credible(named);
-  /** @type {Outage[]} */
+  /** @type {Failure[]} */
   const waiting = [];
   const ofServices = burstsOf(events.filter(({ kind }) => !kind), Infinity, ({ service }) => service).flatMap((own) => {
     const deployed = new Set();

@@ -15,7 +15,7 @@ const HOST_PAUSE_MS = 90_000; // the leases of a dead host end within this time,
 const SHUTDOWN_MAX_MS = 60_000; // Spring reports DOWN just before it deregisters
 
 /** @typedef {{from: number, until: number, event: TimedEvent, kind: string, reason: string, end: string,
- *   called?: boolean, endedUnseen?: boolean, reported?: boolean}} Outage One failure of one instance. `kind` is empty
+ *   called?: boolean, endedUnseen?: boolean, reported?: boolean}} Failure One failure of one instance. `kind` is empty
  *   if it has turned out to be a shutdown. `called`: it was UP after its last event. `reported`: it reported DOWN. */
 
 /** @param {TimedEvent} event */
@@ -37,54 +37,54 @@ function failureIn(event) {
 }
 
 /** @param {TimedEvent[]} events */
-function outagesIn(events) {
-  /** @type {Outage[]} */
-  const outages = [];
-  /** @type {Map<string, Outage>} */
+function failuresIn(events) {
+  /** @type {Failure[]} */
+  const failures = [];
+  /** @type {Map<string, Failure>} */
   const open = new Map();
   for (const event of events.filter(({ id }) => id)) {
     const { from, cause, old_status: before, new_status: after } = event;
-    const failure = failureIn(event);
-    let outage = open.get(nameOf(event));
-    const failsAnew = outage && cause === 'check_failing' && from - outage.from > FLAP_PAUSE_MS;
-    if (outage && before === 'UP' && (!outage.called || failsAnew)) {
+    const sign = failureIn(event);
+    let failure = open.get(nameOf(event));
+    const failsAnew = failure && cause === 'check_failing' && from - failure.from > FLAP_PAUSE_MS;
+    if (failure && before === 'UP' && (!failure.called || failsAnew)) {
       // It had recovered before this event, as when the node was away then.
-      Object.assign(outage, { end: 'up again', endedUnseen: true });
+      Object.assign(failure, { end: 'up again', endedUnseen: true });
       open.delete(nameOf(event));
-      outage = undefined;
+      failure = undefined;
     }
-    if (failure && (!outage || outage.end || before === 'STARTING')) {
-      outage = { from, until: from, event, ...failure, end: '' };
-      outages.push(outage);
-      open.set(nameOf(event), outage);
+    if (sign && (!failure || failure.end || before === 'STARTING')) {
+      failure = { from, until: from, event, ...sign, end: '' };
+      failures.push(failure);
+      open.set(nameOf(event), failure);
     }
-    if (!outage) continue;
-    if (failure && failure.kind !== 'lost') Object.assign(outage, { reported: false }, failure);
-    outage.called = after === 'UP';
-    if (cause === 'undrained' && outage.kind === 'late') continue; // its check still times out
+    if (!failure) continue;
+    if (sign && sign.kind !== 'lost') Object.assign(failure, { reported: false }, sign);
+    failure.called = after === 'UP';
+    if (cause === 'undrained' && failure.kind === 'late') continue; // its check still times out
     if (!after) {
       const end = cause === 'cancelled' ? 'deregistered' : isUnexplained(event) ? 'removed' : 'evicted';
-      Object.assign(outage, { until: from, end });
-      const soon = from - outage.from <= SHUTDOWN_MAX_MS;
-      if (cause === 'cancelled' && outage.reported && soon) outage.kind = '';
+      Object.assign(failure, { until: from, end });
+      const soon = from - failure.from <= SHUTDOWN_MAX_MS;
+      if (cause === 'cancelled' && failure.reported && soon) failure.kind = '';
     } else if (cause === 'check_passing' || (after === 'UP' && before !== 'UP' && !failsOpen(event))) {
-      Object.assign(outage, { until: from, end: 'up again' });
+      Object.assign(failure, { until: from, end: 'up again' });
       open.delete(nameOf(event));
     }
   }
-  return outages.filter(({ kind }) => kind);
+  return failures.filter(({ kind }) => kind);
 }
 
 /** Only a host that runs can refuse a connection or send a report. And in a gap, or before the first event, the crash
- * that has led to an eviction is missing. @param {Outage} outage @param {TimedGap[]} gaps */
+ * that has led to an eviction is missing. @param {Failure} failure @param {TimedGap[]} gaps */
 const mayBeOfHost = ({ from, kind, reported, event }, gaps) =>
   !reported && event.address && !liesIn(gaps, from) && (kind !== 'lost' || event.old_status !== 'DOWN');
 
-/** @param {Outage} outage @param {TimedGap[]} gaps */
+/** @param {Failure} failure @param {TimedGap[]} gaps */
 const causeText = ({ from, kind, reason }, gaps) =>
   (kind === 'lost' && liesIn(gaps, from) ? 'its lease ran out, and what led to that is not recorded' : reason);
 
-/** @param {Outage[]} group @param {TimedGap[]} gaps */
+/** @param {Failure[]} group @param {TimedGap[]} gaps */
 function outcomeOf(group, gaps) {
   const back = group.filter(({ end }) => end === 'up again').length;
   const { from, until, end, endedUnseen } = lastOf(group);
@@ -94,8 +94,8 @@ function outcomeOf(group, gaps) {
   return `up again after ${isInterrupted(gaps, from, until) ? 'at most ' : ''}${duration(until - from)}`;
 }
 
-/** @param {Outage[]} group @param {TimedGap[]} gaps @param {boolean} [withServices] @returns {Episode} */
-function episodeOfOutages(group, gaps, withServices) {
+/** @param {Failure[]} group @param {TimedGap[]} gaps @param {boolean} [withServices] @returns {Episode} */
+function episodeOfFailures(group, gaps, withServices) {
   const [{ from, kind, event: first }] = group;
   const names = group.map(({ event }) => (withServices ? nameOf(event) : event.id));
   const instances = new Set(names).size;
@@ -109,12 +109,12 @@ function episodeOfOutages(group, gaps, withServices) {
   };
 }
 
-/** @param {Outage[]} group */
+/** @param {Failure[]} group */
 const areCrashes = (group) => group.every(({ kind }) => kind === 'crashed');
 
-/** @param {Outage[]} group @param {TimedGap[]} gaps @returns {Episode} */
+/** @param {Failure[]} group @param {TimedGap[]} gaps @returns {Episode} */
 function flappingEpisode(group, gaps) {
-  const [episode, last] = [episodeOfOutages(group, gaps), lastOf(group)];
+  const [episode, last] = [episodeOfFailures(group, gaps), lastOf(group)];
   const least = isInterrupted(gaps, episode.from - PAUSE_MS, episode.until + PAUSE_MS) ? 'at least ' : '';
   const text = `${last.event.id} ${areCrashes(group) ? 'crashed' : 'failed'} ${least}${group.length} times. ` +
     `Last cause: ${causeText(last, gaps)}; ${outcomeOf([last], gaps)}`;
@@ -123,18 +123,18 @@ function flappingEpisode(group, gaps) {
 
 /** The crashes of one service, its flapping instances, and the ids that were registered anew.
  * @param {TimedEvent[]} events @param {TimedGap[]} gaps
- * @param {Outage[]} waiting gets the other failures, which may be the fault of a host */
+ * @param {Failure[]} waiting gets the other failures, which may be the fault of a host */
 export function crashEpisodes(events, gaps, waiting) {
-  /** @type {[Episode[], Loop[], Outage[]]} */
+  /** @type {[Episode[], Loop[], Failure[]]} */
   const [episodes, loops, crashes] = [[], [], []];
   /** @type {Map<unknown, Episode[]>} by id */
   const flapping = new Map();
-  const add = (/** @type {Episode} */ episode, /** @type {Outage[]} */ group) => {
+  const add = (/** @type {Episode} */ episode, /** @type {Failure[]} */ group) => {
     episodes.push(episode);
     if (group.length >= FLAPS_MIN) loops.push({ episode, crashing: areCrashes(group) });
   };
   // Each version has its own count, so that a loop begins with the version that has it.
-  for (const group of burstsOf(outagesIn(events), FLAP_PAUSE_MS, ({ event }) => `${event.id}\n${event.version}`)) {
+  for (const group of burstsOf(failuresIn(events), FLAP_PAUSE_MS, ({ event }) => `${event.id}\n${event.version}`)) {
     if (group.length >= FLAPS_MIN) {
       add(flappingEpisode(group, gaps), group);
       flapping.set(group[0].event.id, [...flapping.get(group[0].event.id) ?? [], lastOf(episodes)]);
@@ -142,7 +142,7 @@ export function crashEpisodes(events, gaps, waiting) {
       for (const one of group) (one.kind === 'crashed' ? crashes : waiting).push(one);
     }
   }
-  for (const group of burstsOf(crashes.sort(byTime), PAUSE_MS)) add(episodeOfOutages(group, gaps), group);
+  for (const group of burstsOf(crashes.sort(byTime), PAUSE_MS)) add(episodeOfFailures(group, gaps), group);
   const isInLoop = (/** @type {TimedEvent} */ { id, from }) =>
     (flapping.get(id) ?? []).some((loop) => loop.from - PAUSE_MS <= from && from <= loop.until + PAUSE_MS);
   const anew = events.filter((event) => isRegisteredAnew(event) && !event.previous_version);
@@ -153,17 +153,17 @@ export function crashEpisodes(events, gaps, waiting) {
   return { episodes, loops };
 }
 
-/** @param {Outage[]} waiting those of all services @param {TimedGap[]} gaps */
+/** @param {Failure[]} waiting those of all services @param {TimedGap[]} gaps */
 export function remainingEpisodes(waiting, gaps) {
-  /** @type {[Episode[], Outage[], Outage[]]} */
+  /** @type {[Episode[], Failure[], Failure[]]} */
   const [episodes, silent, rest] = [[], [], []];
   for (const one of waiting.sort(byTime)) (mayBeOfHost(one, gaps) ? silent : rest).push(one);
   for (const group of burstsOf(silent, HOST_PAUSE_MS, ({ event }) => event.address)) {
     const subject = String(group[0].event.address);
     const host = { kind: 'failures on host', subject, path: ['hosts', subject], version: undefined };
     if (group.every(({ event }) => nameOf(event) === nameOf(group[0].event))) rest.push(...group);
-    else episodes.push({ ...episodeOfOutages(group, gaps, true), ...host });
+    else episodes.push({ ...episodeOfFailures(group, gaps, true), ...host });
   }
   return [...episodes, ...burstsOf(rest.sort(byTime), PAUSE_MS, ({ kind, event }) => kind + event.service)
-    .map((group) => episodeOfOutages(group, gaps))];
+    .map((group) => episodeOfFailures(group, gaps))];
 }
