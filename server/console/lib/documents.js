@@ -37,7 +37,7 @@
  *   old_status?: string | null, new_status?: string | null, changed?: string[], old_weight?: unknown,
  *   new_weight?: unknown, address?: string | null, absent_id?: string, away_since?: string | null,
  *   finding?: string, remark?: string, forwarded?: boolean, version?: string,
- *   previous_version?: string}} RegistryEvent
+ *   previous_version?: string, reserve?: boolean, began_at?: string, served_by?: string}} RegistryEvent
  * @typedef {{from: string, until: string, reason: string}} Gap
  * @typedef {{events: RegistryEvent[], previous: number | null, kept_since: string, next: number, dropped: boolean,
  *   node: string, boot: number, gaps?: Gap[], partial?: boolean}} EventPage
