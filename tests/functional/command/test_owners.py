@@ -58,7 +58,7 @@ class OneNode(CommandTest):
         self.node.crash()
         self.node.restart()
         done(self.node.put(path("orders", "i"), self.node.get(path("orders", "i")).json()))
-        self.assertIn("drained for b by 127.0.0.1: b work", self.muster("why", "orders", "i").stdout)
+        self.assertIn("drained by 127.0.0.1 (owner: b): b work", self.muster("why", "orders", "i").stdout)
         for _ in range(2):
             self.assertIn("orders i (no owner, b, c, d)", self.muster("undrain", "orders", "--owner", "a").stderr)
         event = self.node.get("/v1/events").json()["events"][-1]
