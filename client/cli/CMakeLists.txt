@@ -33,12 +33,14 @@ add_executable(muster_cli
   help/manual_page.cpp
   history/decisions.cpp
   history/deployments.cpp
+  history/downtime.cpp
   history/episodes.cpp
   history/event_pages.cpp
   history/failures.cpp
   history/gaps.cpp
   history/history.cpp
   history/node_episodes.cpp
+  history/outages.cpp
   history/packed_events.cpp
   history/period.cpp
   history/reading.cpp

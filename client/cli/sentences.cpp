@@ -40,7 +40,10 @@ std::string reason_text(const Document& instance, const Document& why) {
   if (cause.is("reported")) return joined({"it reported", instance["reported_status"].text(), since}, " ");
   if (cause.is("check_pending")) return "its check has had no result yet";
   if (cause.is("suspected")) return "it may be dead: a newer instance has its address and port, and the same check";
-  if (cause.is("late") && instance["check"]) return joined({"late: its check began to time out", since}, " ");
+  if (cause.is("late") && instance["check"]) {
+    return joined(
+        {instance["check"]["kind"].is("ttl") ? "late:" : "not responding:", "its check began to time out", since}, " ");
+  }
   if (cause.is("unreachable")) {
     return joined({has_crashed(instance) ? "it crashed" : "it went down", since}, " ") + ": " +
            instance["unreachable"]["reason"].text();
@@ -61,6 +64,11 @@ std::string name_of(const Document& instance) {
   return shown_service(instance["service"].text()) + " " + instance["id"].text();
 }
 
+std::string instance_label(const std::string& service, const std::string& id) {
+  const bool names_service = id.starts_with(service) && id.find_first_of("-_.:", service.size()) == service.size();
+  return names_service ? id : service + " " + id;
+}
+
 std::string endpoint_of(const Document& instance) {
   std::string address = instance["address"].text(instance["host_name"].text("-"));
   const std::string port = instance["port"].text(instance["secure_port"].text());
@@ -78,11 +86,11 @@ std::string override_text(const Document& status_override, const Document& since
   std::vector<std::string> drains;
   for (const Document& drain : status_override["drains"].items()) drains.push_back(override_text(drain, Document()));
   if (!drains.empty()) return joined(drains, "; also ");
-  const std::string owner = status_override["owner"] ? "for " + status_override["owner"].text() : "";
+  const std::string owner = status_override["owner"] ? "(owner: " + status_override["owner"].text() + ")" : "";
   const Document value = status_override["value"];
   const std::string what = value.is("OUT_OF_SERVICE") ? "drained" : "set to " + value.text();
   const std::string end = time_until(status_override["until"]);
-  const std::string head = joined({what, time_since(since), owner, by_text(status_override)}, " ");
+  const std::string head = joined({what, time_since(since), by_text(status_override), owner}, " ");
   return joined({joined({head, status_override["reason"].text()}, ": "), end.empty() ? "" : "ends " + end}, "; ");
 }
 
@@ -138,6 +146,10 @@ bool is_crash(const Document& event) {
   return finding_of(event) == "crashed";
 }
 
+bool is_outage_event(const Document& event) {
+  return is_one_of(event["cause"].text(), {"outage_began", "outage_ended", "failover_began", "failover_ended"});
+}
+
 std::string event_words(const Document& event) {
   const Document cause = event["cause"];
   if (is_crash(event)) return "crashed";
@@ -148,6 +160,9 @@ std::string event_words(const Document& event) {
   if (cause.is("check_failing")) return "check times out";
   if (cause.is("check_passing")) return "check passes again";
   if (cause.is("undrained")) return "drain ended";
+  if (cause.is("failover_began")) return "failover";
+  if (cause.is("failover_ended") && event["finding"].is("reserve_lost")) return "reserve lost";
+  if (cause.is("failover_ended")) return "failback";
   if (cause.is("node_left")) return "node shut down";
   if (cause.is("conflict")) return "id in conflict";
   if (cause.is("expired")) return finding_of(event) == "cause_unknown" ? "removed" : "evicted";
@@ -165,8 +180,8 @@ std::string gaps_text(const Document& page) {
   const auto events = page["events"].items();
   if (const auto first = events.empty() || !page["previous"] ? std::nullopt : moment_of(events.front()["at"]))
     std::erase_if(gaps, [&](const history::Gap& gap) { return gap.until < first; });
-  const std::string times = history::times_of(history::credible(gaps));
-  return times.empty() ? "" : "this node recorded nothing " + times + "; `muster history` asks the other nodes too";
+  const std::string lack = history::lack_text(history::credible(gaps));
+  return lack.empty() ? "" : lack + "; `muster history` asks the other nodes too";
 }
 
 std::string details_of(const Document& event) {
@@ -193,11 +208,14 @@ std::string details_of(const Document& event) {
   }
   if (event["absent_id"]) parts.emplace_back("while it was not registered");
   parts.push_back(event["reason"].text());
+  if (event["served_by"]) parts.push_back("the reserve " + event["served_by"].text() + " gets calls");
+  if (event["began_at"]) parts.push_back("it began at " + event_time_text(event["began_at"]));
   if (event["away_since"]) parts.push_back("away since " + event_time_text(event["away_since"]));
   if (event["until"]) parts.push_back("until " + event_time_text(event["until"]));
   std::string details = joined(parts, "; ");
-  if (!details.empty() || !event["cause"].is("changed")) return details;
-  return event["changed"].items().empty() ? "the same status, address and metadata" : "its override has changed";
+  if (details.empty() && event["cause"].is("changed"))
+    details = event["changed"].items().empty() ? "the same status, address and metadata" : "its override has changed";
+  return joined({event["reserve"] ? "reserve" : "", details}, "; ");
 }
 
 std::string by_text(const Document& event_or_override) {

@@ -10,11 +10,13 @@ namespace muster::cli {
 
 /// `orders o1`.
 std::string name_of(const Document& instance);
+/// The same for a sentence. An id that begins with the name of its service stands alone: `payments-1`.
+std::string instance_label(const std::string& service, const std::string& id);
 /// `10.0.0.7:8080`.
 std::string endpoint_of(const Document& instance);
 /// Through which it registered: `Eureka`, `Nacos`, `Consul` or `native`.
 std::string api_of(const Document& instance);
-/// `drained by alice: kernel update; ends in 30m`.
+/// `drained by alice (owner: hosts): kernel update; ends in 30m`.
 std::string override_text(const Document& status_override, const Document& since = {});
 /// Whether the nodes have seen the process of this row of /v1/instances end.
 bool has_crashed(const Document& instance);
@@ -26,6 +28,8 @@ Document last_departure(const std::vector<Document>& events);
 std::string departure_text(const std::vector<Document>& events);
 /// Whether the event says that the nodes have seen the process of an instance end.
 bool is_crash(const Document& event);
+/// Whether an outage or a failover of a service begins or ends with it.
+bool is_outage_event(const Document& event);
 /// What has happened, in the words of the console: `crashed`, `deregistered`.
 std::string event_words(const Document& event);
 /// What this page of /v1/events lacks, with its oldest event first. Empty if that is nothing, or only a quick restart.

@@ -39,14 +39,13 @@ Document Session::read(const Result<Admin::Response>& result) {
   return Document::parse(result->body);
 }
 
-Result<Admin::Response> Session::ask_events(const Admin::Query& query, bool with_absent, const std::string& node) {
-  if (with_absent) {
-    Admin::Query wider = query;
-    wider.emplace_back("absent", "true");
+Result<Admin::Response> Session::ask_events(const Admin::Query& query, bool with_optional, const std::string& node) {
+  Admin::Query wider = query;
+  if (with_optional) wider.insert(wider.end(), {{"absent", "true"}, {"outages", "true"}});  // the newest comes last
+  for (;; wider.pop_back()) {
     auto response = admin_.request({.path = "/v1/events", .query = wider, .node = node});
-    if (response || !is_of_earlier_release(response.error())) return response;
+    if (response || wider.size() == query.size() || !is_of_earlier_release(response.error())) return response;
   }
-  return admin_.request({.path = "/v1/events", .query = query, .node = node});
 }
 
 void Session::heard(const std::string& node, bool isolated) {

@@ -38,7 +38,8 @@ class History(unittest.TestCase):
 
     def spans(self, events, present=None, width_s=0):
         """The states of one instance in the first 1,000 seconds, each with its start."""
-        instance = {"service": "s", "id": "a", "status": present, "lease": {"state": "ok"}, "registered_at": at(0)}
+        instance = {"service": "s", "id": "a", "status": present, "lease": {"state": "ok"}, "metadata": {},
+                    "registered_at": at(0)}
         return self.tab.run(f"""import('./history/spans.js').then(({{tracksOf, coarse}}) => {{
             const from = Date.parse('{at(0)}');
             const [track] = tracksOf({{events: {timed(events)}, gaps: {json.dumps(GAPS)}}},
@@ -53,7 +54,8 @@ class History(unittest.TestCase):
                 ([comes(10, "a")], None, ["absent 0", "up 10", "absent 930"]),
                 ([comes(10, "a"), leaves(500, "a", "DOWN")], None,
                  ["absent 0", "up 10", "down 110", "absent 500", "absent 930"]),
-                ([event(200, "a", "check_failing", "UP", "UP")], "UP", ["up 0", "up 110", "late 200", "up 930"]),
+                ([event(200, "a", "check_failing", "UP", "UP")], "UP",
+                 ["up 0", "up 110", "not_responding 200", "up 930"]),
                 ([event(50, "a", "undrained", "OUT_OF_SERVICE", "UP"), event(950, "a", "expired", "UP", None)], None,
                  ["drained 0", "up 50", "up 110", "up 930", "lost 950"])]:
             self.assertEqual([one for one in self.spans(events, present) if "unrecorded" not in one], expected)
@@ -97,6 +99,23 @@ class History(unittest.TestCase):
         tab.until("document.querySelector('.cause')?.innerText.includes('reports DOWN')")
         tab.click("Last week")
         tab.sees("Last week", within=".chips [aria-current]")
+
+    def test_the_overview_tells_who_was_out_and_who_served_and_a_reserve_keeps_to_its_own_page(self):
+        tab = self.tab
+        for service in ("pay", "mail"):
+            register(self.node, service, f"{service}-1")
+        register(self.node, "pay", "spare", metadata={"muster-reserve": "true"})
+        for service in ("pay", "mail"):
+            register(self.node, service, f"{service}-1", status="DOWN")
+        tab.go("#/", "Failover pay until now", "the reserve spare has served its callers", "Outage mail until now",
+               "because its instances reported DOWN; nobody has served its callers")
+        register(self.node, "pay", "pay-1")
+        tab.sees("Failback pay", "the reserve spare served its callers", within=".story")
+        tab.go("#/services/pay", "Failback pay")
+        tab.sees("pay-1", within=".tracks", absent=["spare"])
+        tab.go("#/services/pay/spare", "Registered pay")
+        tab.sees("spare", within=".tracks")
+        tab.go("#/events", "Outage began mail", "Failover pay", "Outage ended pay", "pay / spare (reserve)")
 
     def test_a_thousand_instances_make_a_small_page_and_their_events_are_read_once(self):
         tab = self.tab

@@ -14,12 +14,16 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         target = urlsplit(self.path)
-        if target.path == "/v1/events":
-            document = self.server.page(dict(parse_qsl(target.query)))
+        query, status = dict(parse_qsl(target.query)), 200
+        if self.server.is_of_0_6 and ("outages" in query or "outage_began" in query.get("cause", "")):
+            status, document = 400, {"type": "urn:muster:problem:invalid-parameter",
+                                     "detail": "outages is not a known parameter."}
+        elif target.path == "/v1/events":
+            document = self.server.page(query)
         else:
             document = {"address": self.server.name, "nodes": self.server.peers}
         body = json.dumps(document).encode()
-        self.send_response_only(200)
+        self.send_response_only(status)
         for name, value in (("Content-Type", "application/json"), ("Content-Length", len(body)),
                             ("Date", self.date_time_string())):
             self.send_header(name, value)
@@ -37,6 +41,7 @@ class EventNode(http.server.ThreadingHTTPServer):
         self.kept_since = kept_since or at(0)
         self.in_file = self.failures = self.searched_max = 0
         self.page_max = 1000
+        self.is_of_0_6 = False
         self.url = f"http://127.0.0.1:{self.server_port}"
 
     def __enter__(self):
@@ -50,8 +55,11 @@ class EventNode(http.server.ThreadingHTTPServer):
     def matches(self, numbers, query):
         for number in numbers:
             one = self.events[number - 1]
-            if (query.get("since", "") <= one["at"] < query.get("until", "9")
-                    and all(one.get(name) == query[name] for name in ("service", "id") if name in query)):
+            keys = {"service": one.get("service", one.get("name")), "id": one.get("id")}
+            is_sent = (one["cause"] in query["cause"].split(",") if "cause" in query
+                       else "outages" in query or not one["cause"].startswith("outage_"))
+            if (query.get("since", "") <= one["at"] < query.get("until", "9") and is_sent
+                    and all(value == query.get(name, value) for name, value in keys.items())):
                 yield {**one, "number": number}
 
     def page(self, query):

@@ -163,8 +163,9 @@ def night(services):
 
 
 def summary_of_night(services):
-    return ["! deployment payments: 3.1.0 → 3.2.0; payments-1, payments-2 restarted; crashing since",
-            f"! flapping payments: 3.1.0 → 3.2.0; crashing since: payments-2 crashed 13 times. {CRASHED}",
+    return ["! deployment payments: 3.1.0 → 3.2.0; payments-1, payments-2 restarted; repeated crashes followed",
+            ("! flapping payments: 3.1.0 → 3.2.0; crashing since that deployment: payments-2 crashed 13 times. "
+             f"{CRASHED}"),
             f"! flapping mail: version 3.1.0; mail-1 crashed 3 times. {CRASHED}",
             "! late db: db-1: its check timed out, but it stayed in the lists; no recovery is recorded",
             "! node lost n3: it died, hung or was cut off; back after 40s",
@@ -183,8 +184,9 @@ SUMMARIES = {
     "a rollback is a deployment of its own": (
         [leaves(0, "a", version="1"), comes(1, "b", version="2"), *blips(20, 40, 60, name="b", version="2"),
          leaves(100, "b", version="2"), comes(101, "c", version="1")], [],
-        ["! deployment s: 1 → 2; b replaced a; crashing since",
-         f"! flapping s: 1 → 2; crashing since: b crashed 3 times. {CRASHED}", "deployment s: 2 → 1; c replaced b"]),
+        ["! deployment s: 1 → 2; b replaced a; repeated crashes followed",
+         f"! flapping s: 1 → 2; crashing since that deployment: b crashed 3 times. {CRASHED}",
+         "deployment s: 2 → 1; c replaced b"]),
     "an id that returns with another version is one deployment": (
         [leaves(0, "a", version="1"), comes(9, "a", version="2", previous_version="1")], [],
         ["deployment s: 1 → 2; a restarted"]),
@@ -198,8 +200,8 @@ SUMMARIES = {
         ["deployment s: a restarted, version 1", "deployment s: 1 → 2; b changed in place"]),
     "a rollout that is stuck has replaced nothing": (
         [comes(0, "b", version="1"), comes(1000, "a", version="2"), *blips(1010, 1030, 1050, version="2")], [],
-        [f"! flapping s: 1 → 2; crashing since: a crashed 3 times. {CRASHED}", "registered s: b, version 1",
-         "registered s: a, version 2"]),
+        [f"! flapping s: 1 → 2; crashing since that deployment: a crashed 3 times. {CRASHED}",
+         "registered s: b, version 1", "registered s: a, version 2"]),
     "versions that start side by side are no rollout": (
         [comes(0, "b", version="1"), comes(1, "a", version="2"), *blips(10, 30, 50, version="2")], [],
         [f"! flapping s: version 2; a crashed 3 times. {CRASHED}", "registered s: b, a, version 1, 2"]),
@@ -211,12 +213,13 @@ SUMMARIES = {
     "a loop whose ids change": (
         [restarts(0, "a", version="2", previous_version="1"), crashes(9, "a", version="2"),
          crashes(19, "b", version="2"), crashes(29, "c", version="2")], [],
-        ["! deployment s: 1 → 2; a restarted; crashing since",
-         f"! crashed s: 1 → 2; crashing since: a, b, c failed. Last cause: {REFUSED}; no recovery is recorded"]),
+        ["! deployment s: 1 → 2; a restarted; repeated crashes followed",
+         (f"! crashed s: 1 → 2; crashing since that deployment: a, b, c failed. Last cause: {REFUSED}; "
+          "no recovery is recorded")]),
     "without versions, a loop still names its deployment": (
         [leaves(0, "a"), comes(5, "a"), *blips(30, 60, 90)], [],
-        ["! deployment s: a restarted; crashing since",
-         f"! flapping s: a deployment; crashing since: a crashed 3 times. {CRASHED}"]),
+        ["! deployment s: a restarted; repeated crashes followed",
+         f"! flapping s: crashing since a deployment: a crashed 3 times. {CRASHED}"]),
     "a drain that a deployment has forgotten": (
         [drains(0, "a"), restarts(1, "a", "OUT_OF_SERVICE"), undrains(2, "a"), drains(3, "b"),
          restarts(4, "b", "OUT_OF_SERVICE"), drains(5, "c"), leaves(6, "c", "OUT_OF_SERVICE"), comes(7, "d")], [],
@@ -229,6 +232,17 @@ SUMMARIES = {
     "the end of one owner's drain leaves that of the other": (
         [drains(0, "a", by="alice"), event(9, "a", "undrained", "OUT_OF_SERVICE", "OUT_OF_SERVICE", by="ci")], [],
         ["! drained s: a, by alice; no end is recorded", "drain ended s: a, by ci"]),
+    "a drain has ended although another goes on, or the instance is out of service by itself": (
+        [drains(0, "a", by="alice"), event(5, "a", "drained", "OUT_OF_SERVICE", "OUT_OF_SERVICE", by="ci"),
+         event(9, "a", "undrained", "OUT_OF_SERVICE", "OUT_OF_SERVICE", by="alice")], [],
+        ["! drained s: a, by ci; no end is recorded", "drained s: a, by alice", "drain ended s: a, by alice"]),
+    "a drain has ended if the instance was UP later": (
+        [drains(0, "a"), crashes(50, "a")], [],
+        [f"! crashed s: a: {REFUSED}; no recovery is recorded", "drained s: a"]),
+    "an id that names its service stands alone": (
+        [event(0, name, "expired", "UP", None, service="pay") for name in ("pay-1", "payer")], [],
+        [("! failures on host 10.0.0.1: pay-1, pay payer failed. Last cause: it had fallen silent earlier, and its "
+          "lease ran out; evicted, and not up since")]),
     "crashes of many services are one line": (
         [crashes(0, "a", service=name) for name in "stuvwx"], [],
         ["! crashed 6 services: 6 instances of s, t, u and 3 more; not all are up again"]),
@@ -273,9 +287,10 @@ def as_of_0_5(events):
 
 
 def lines_of(episodes):
-    """The console writes "5 s", "3 min" and "1,000"."""
-    return [re.sub(r"\u00a0|(?<=\u00a0m)in|(?<=\d),(?=\d{3})", "", f"{one['kind']} {one['subject']}: {one['text']}")
-            for one in episodes]
+    """The console writes "5 s", "3 min" and "1,000". What has lasted since START is a little older than 12 hours."""
+    lines = [re.sub(r"\u00a0|(?<=\u00a0m)in|(?<=\d),(?=\d{3})", "", f"{one['kind']} {one['subject']}: {one['text']}")
+             for one in episodes]
+    return [re.sub(r"(?<=\dh) ?\d+m", "", line) for line in lines]
 
 
 def marked_lines_of(summary):

@@ -14,16 +14,29 @@ std::vector<DrainFate> fates_of_drains(const ServiceEvents& service, const std::
   service.for_each_instance([&](Burst<InstanceEvent> events) {
     EventList drain;  // the events of the one that lasts
     DrainFate fate = DrainFate::plain;
-    for (const InstanceEvent* event : events) {
-      if (event->cause == Cause::drained || (event->cause == Cause::undrained && !drain.empty()))
-        drain.push_back(event);
-      if (!drain.empty() && is_deployed[service.place_of(event)]) fate = DrainFate::part_of_deployment;
-      // The drain of another owner may go on.
-      const bool ends = event->cause == Cause::undrained && event->after != Listing::out_of_service;
-      if (!ends && event->after != Listing::up) continue;
+    const auto end_all = [&] {
       for (const InstanceEvent* one : drain) fates[service.place_of(one)] = fate;
       drain.clear();
       fate = DrainFate::plain;
+    };
+    for (const InstanceEvent* event : events) {
+      if (event->before == Listing::up) end_all();  // the node has missed the end
+      if (event->cause == Cause::drained || (event->cause == Cause::undrained && !drain.empty()))
+        drain.push_back(event);
+      if (!drain.empty() && is_deployed[service.place_of(event)]) fate = DrainFate::part_of_deployment;
+      const bool is_end = event->cause == Cause::undrained;
+      if (event->after == Listing::up || (is_end && event->after != Listing::out_of_service)) {
+        end_all();
+      } else if (is_end) {
+        // Another drain goes on, or the instance is out of service by itself. So only its author's last one has ended.
+        const auto own = std::find_if(drain.rbegin(), drain.rend(), [&](const InstanceEvent* one) {
+          return one->cause == Cause::drained && one->origin == event->origin;
+        });
+        if (own == drain.rend()) continue;
+        fates[service.place_of(*own)] = fates[service.place_of(event)] = fate;
+        drain.erase(std::next(own).base());
+        drain.pop_back();
+      }
     }
     for (const InstanceEvent* one : drain) {
       DrainFate& own = fates[service.place_of(one)];
@@ -42,16 +55,20 @@ std::vector<DrainFate> fates_of_drains(const ServiceEvents& service, const std::
 void add_decisions(ServiceEvents& service, const std::vector<bool>& is_deployed) {
   EventList decisions;
   for (const InstanceEvent& event : service.events)
-    if (event.words != Text::none) decisions.push_back(&event);
+    if (event.is_decision()) decisions.push_back(&event);
   if (decisions.empty()) return;
   const std::vector<DrainFate> fates = fates_of_drains(service, is_deployed);
+  const auto kind_of = [&](const InstanceEvent& one) -> std::string_view {
+    if (one.is_unexplained) return service.texts.view(one.origin);
+    return one.cause == Cause::drained ? "drained" : "drain ended";
+  };
   const auto key_of = [&](const InstanceEvent& one) {
-    return std::tuple(one.words, one.reason, fates[service.place_of(&one)]);
+    return std::tuple(kind_of(one), one.reason, fates[service.place_of(&one)]);
   };
   for_each_burst(std::move(decisions), episode_pause, key_of, [&](Burst<InstanceEvent> burst) {
     const InstanceEvent& first = *burst.front();
     const DrainFate fate = fates[service.place_of(&first)];
-    Episode& episode = service.add(burst, service.texts.view(first.words));
+    Episode& episode = service.add(burst, kind_of(first));
     episode.text += service.texts.view(first.reason);
     episode.remark = first.reason;
     if (!first.is_unexplained && std::ranges::count(burst, first.address, &InstanceEvent::address) == std::ssize(burst))

@@ -237,14 +237,14 @@ void name_deployments_of_loops(ServiceEvents& service, const std::vector<Loop>& 
       continue;
     }
     const std::string since = is_crashing ? "crashing since" : "failing since";
-    std::string change = version.empty() ? "a deployment" : "a deployment of " + version;
+    std::string change = joined({since, version.empty() ? "a deployment" : "the deployment of", version}, " ");
     if (origin.previous != Text::none && !version.empty())
-      change = joined({service.texts[origin.previous], version}, " \u2192 ");
-    loop.text = joined({change, joined({since, loop.text}, ": ")}, "; ");
+      change = joined({service.texts[origin.previous], "\u2192", version + ";", since, "that deployment"}, " ");
+    loop.text = joined({change, loop.text}, ": ");
     loop.previous_version = origin.previous;
     loop.is_broken = true;
     if (deployment == nullptr || deployment->is_broken) continue;
-    deployment->text += "; " + since;
+    deployment->text += is_crashing ? "; repeated crashes followed" : "; repeated failures followed";
     deployment->is_broken = deployment->is_problem = true;
   }
 }

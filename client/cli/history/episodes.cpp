@@ -26,6 +26,14 @@ Text id_in(const InstanceEvent* event) {
   return event->id;
 }
 
+/// Removes the events of one service from the front of a list that is ordered by service.
+template <class Event>
+std::span<Event> take_events_of(Text service, std::span<Event>& events) {
+  const std::span<Event> taken{events.begin(), std::ranges::upper_bound(events, service, {}, &Event::service)};
+  events = events.subspan(taken.size());
+  return taken;
+}
+
 }  // namespace
 
 std::string ServiceEvents::ids_of(Burst<InstanceEvent> burst) const {
@@ -45,9 +53,11 @@ Episode& ServiceEvents::add(Burst<InstanceEvent> burst, std::string_view kind) {
 Episodes episodes_of(PackedEvents& events, const Coverage& coverage) {
   events.texts.seal();
   std::vector<InstanceEvent> all = std::move(events.of_instances);
-  std::stable_sort(all.begin(), all.end(), [](const InstanceEvent& a, const InstanceEvent& b) {
+  const auto by_service = [](const auto& a, const auto& b) {
     return a.service != b.service ? a.service < b.service : a.from < b.from;
-  });
+  };
+  std::stable_sort(all.begin(), all.end(), by_service);
+  std::stable_sort(events.of_outages.begin(), events.of_outages.end(), by_service);
   Episodes out;
   out.list.reserve(episodes_max + episodes_surplus_max);
   const auto take = [&](Episode episode) {
@@ -57,17 +67,20 @@ Episodes episodes_of(PackedEvents& events, const Coverage& coverage) {
     out.list.push_back(std::move(episode));
   };
   InstanceFailures failures(events.texts, coverage.gaps);
-  for (auto first = all.begin(); first != all.end();) {
-    const auto end = std::ranges::upper_bound(first, all.end(), first->service, {}, &InstanceEvent::service);
-    ServiceEvents service{.texts = events.texts, .events = {first, end}};
+  std::span<InstanceEvent> of_instances = all;
+  std::span<OutageEvent> of_outages = events.of_outages;
+  while (!of_instances.empty() || !of_outages.empty()) {
+    Text name = of_instances.empty() ? of_outages.front().service : of_instances.front().service;
+    if (!of_outages.empty()) name = std::min(name, of_outages.front().service);
+    ServiceEvents service{.texts = events.texts, .events = take_events_of(name, of_instances)};
     service.by_instance.reserve(service.events.size());
     for (const InstanceEvent& event : service.events) service.by_instance.push_back(&event);
     std::sort(service.by_instance.begin(), service.by_instance.end(),
               [](const InstanceEvent* a, const InstanceEvent* b) { return a->id != b->id ? a->id < b->id : a < b; });
     add_decisions(service, add_deployments(service));
     failures.add(service);
+    add_outages(service, take_events_of(name, of_outages), coverage);
     for (Episode& episode : service.episodes) take(std::move(episode));
-    first = end;
   }
   failures.finish(take);
   std::ranges::stable_sort(events.of_registry, {}, &RegistryEvent::from);

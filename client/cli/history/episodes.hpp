@@ -1,10 +1,12 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "client/cli/history/downtime.hpp"
 #include "client/cli/history/packed_events.hpp"
 #include "client/cli/times.hpp"
 
@@ -22,6 +24,7 @@ struct Episode {
   std::string_view kind = {};  ///< a literal, or in Texts
   std::string subject = {};
   std::string text = {};
+  std::shared_ptr<const Downtime> downtime = {};  ///< of an outage, a failover or a failback
   Text version = {};
   Text previous_version = {};
   Text host = {};    ///< of a decision about instances at one address
@@ -29,10 +32,13 @@ struct Episode {
   std::uint32_t instances = 0;
   About about = About::service;
   bool is_problem = false;
-  bool is_open = false;    ///< a failure without a recovery, or a drain without an end
+  bool is_open = false;    ///< a failure without a recovery, or an outage, failover or drain without an end
   bool is_broken = false;  ///< a deployment that was followed by a crash loop, or that loop
   bool is_detail = false;  ///< a part of another episode, which the summary leaves out
   bool is_in_gap = false;  ///< some of its events may be missing
+
+  /// Whether it is an outage, or a failover that needs attention.
+  bool is_outage() const { return downtime && is_problem; }
 };
 
 inline constexpr std::size_t episodes_max = 50'000;

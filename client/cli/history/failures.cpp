@@ -13,8 +13,6 @@ namespace {
 constexpr std::size_t flaps_min = 3;
 /// The leases of a dead host end within this time, by default.
 constexpr std::chrono::seconds host_pause{90};
-/// Spring reports DOWN just before it deregisters.
-constexpr std::chrono::seconds shutdown_max{60};
 
 InstanceFailure::Kind failure_in(const InstanceEvent& event) {
   using enum InstanceFailure::Kind;
@@ -43,8 +41,7 @@ bool follows_unseen_recovery(const InstanceEvent& event, const InstanceFailure& 
 bool is_recovery(const InstanceEvent& event, const InstanceFailure& failure) {
   if (event.cause == Cause::undrained && failure.kind == InstanceFailure::Kind::late)
     return false;  // its check still times out
-  return event.cause == Cause::check_passing ||
-         (event.after == Listing::up && event.before != Listing::up && !event.fails_open);
+  return event.recovers();
 }
 
 std::deque<InstanceFailure> failures_of_instance(Burst<InstanceEvent> events) {
@@ -123,7 +120,7 @@ std::string InstanceFailures::cause_text(const InstanceFailure& failure) const {
     return failure.decisive->before == Listing::down ? "it was down, and its lease ran out"
                                                      : "it had fallen silent earlier, and its lease ran out";
   }
-  if (failure.decisive->reason != Text::none && failure.decisive->words == Text::none)
+  if (failure.decisive->reason != Text::none && !failure.decisive->is_decision())
     return texts_[failure.decisive->reason];
   return is_reported(failure) ? "it reported DOWN" : "it went down";
 }
@@ -150,7 +147,7 @@ Episode InstanceFailures::episode_of(Burst<InstanceFailure> group, bool with_ser
   const InstanceFailure& first = *group.front();
   const std::uint32_t instances = count_distinct(group, instance_of);
   const std::string names = few_names(group, instance_of, [&](std::pair<Text, Text> key) {
-    return with_services ? texts_[key.first] + " " + texts_[key.second] : texts_[key.second];
+    return with_services ? instance_label(texts_[key.first], texts_[key.second]) : texts_[key.second];
   });
   const std::string repeats = instances == 1 && group.size() > 1 ? ", " + counted(std::ssize(group), "time") : "";
   const bool has_one_version =

@@ -5,6 +5,21 @@
 #include "client/cli/wording.hpp"
 
 namespace muster::cli::history {
+namespace {
+
+std::string times_of(Gaps gaps, bool of_isolation) {
+  constexpr std::size_t shown_max = 3;
+  std::erase_if(gaps, [&](const Gap& gap) { return !is_notable(gap) || gap.is_isolation() != of_isolation; });
+  std::vector<std::string> times;
+  for (std::size_t at = gaps.size() - std::min(gaps.size(), shown_max); at < gaps.size(); ++at) {
+    times.push_back("from " + clock_text(gaps[at].from) + " to " +
+                    clock_text(std::chrono::ceil<std::chrono::seconds>(gaps[at].until)));
+  }
+  if (gaps.size() > shown_max) times.emplace_back("and at earlier times");
+  return joined(times);
+}
+
+}  // namespace
 
 bool is_ahead(Moment time) {
   constexpr std::chrono::minutes clock_difference_max{1};
@@ -17,8 +32,14 @@ void add_gaps(const Document& page, Gaps& gaps) {
     const auto until = moment_of(one["until"]);
     if (!from || !until) continue;
     const Gap gap{*from, *until, one["reason"].text()};
-    if (std::ranges::find(gaps, gap) == gaps.end())
+    // One that lasts until now is longer on each page.
+    const auto same = std::ranges::find_if(
+        gaps, [&](const Gap& known) { return known.from == gap.from && known.reason == gap.reason; });
+    if (same != gaps.end()) {
+      same->until = std::max(same->until, gap.until);
+    } else {
       gaps.insert(std::ranges::upper_bound(gaps, gap.from, {}, &Gap::from), gap);
+    }
   }
 }
 
@@ -50,16 +71,12 @@ Gaps without(const Gaps& gaps, const Gap& cut) {
   return out;
 }
 
-std::string times_of(Gaps gaps) {
-  constexpr std::size_t shown_max = 3;
-  std::erase_if(gaps, [](const Gap& gap) { return !is_notable(gap); });
-  std::vector<std::string> times;
-  for (std::size_t at = gaps.size() - std::min(gaps.size(), shown_max); at < gaps.size(); ++at) {
-    times.push_back("from " + clock_text(gaps[at].from) + " to " +
-                    clock_text(std::chrono::ceil<std::chrono::seconds>(gaps[at].until)));
-  }
-  if (gaps.size() > shown_max) times.emplace_back("and at earlier times");
-  return joined(times);
+std::string lack_text(const Gaps& gaps) {
+  const std::string away = times_of(gaps, /*of_isolation=*/false), cut_off = times_of(gaps, /*of_isolation=*/true);
+  return joined(
+      {away.empty() ? "" : "this node recorded nothing " + away,
+       cut_off.empty() ? "" : "this node was cut off from the others " + cut_off + ", so some events may be missing"},
+      "; ");
 }
 
 }  // namespace muster::cli::history

@@ -15,7 +15,8 @@ struct Gap {
   Moment until = {};
   std::string reason = {};
 
-  bool operator==(const Gap&) const = default;
+  /// The node was cut off from the others. It did record events, but they may be incomplete or wrong.
+  bool is_isolation() const { return reason == "isolated"; }
 };
 using Gaps = std::vector<Gap>;
 
@@ -32,7 +33,7 @@ bool lies_in(const Gaps& gaps, Moment time);
 bool is_interrupted(const Gaps& gaps, Moment from, Moment until);
 /// Returns the parts of `gaps` that lie outside of `cut`.
 Gaps without(const Gaps& gaps, const Gap& cut);
-/// `from 02:10:04 to 02:16:42`, for the last few that are notable. Empty if none is.
-std::string times_of(Gaps gaps);
+/// `this node recorded nothing from 02:10:04 to 02:16:42`, for the last few that are notable. Empty if none is.
+std::string lack_text(const Gaps& gaps);
 
 }  // namespace muster::cli::history

@@ -21,7 +21,7 @@ constexpr std::size_t screen_lines = 18;
 
 Document document_of(const Episode& one, const Texts& texts) {
   const auto text_or_null = [&](Text text) { return text == Text::none ? Document() : Document(texts[text]); };
-  return Document::object(
+  const Document common = Document::object(
       {{"from", time_text(one.from)},
        {"until", time_text(one.until)},
        {"kind", std::string(one.kind)},
@@ -31,6 +31,19 @@ Document document_of(const Episode& one, const Texts& texts) {
        {"in_gap", Document::boolean(one.is_in_gap)},
        {"version", text_or_null(one.version)},
        {"previous_version", text_or_null(one.version == Text::none ? Text::none : one.previous_version)}});
+  if (!one.downtime) return common;
+  const Downtime& downtime = *one.downtime;
+  const Document named =
+      common.with("served_by", downtime.reserves.empty() ? Document() : Document(served_by(downtime)));
+  if (one.kind == "failback") return named;
+  const auto seconds = [](Downtime::Length length) {
+    return Document::whole(std::chrono::round<std::chrono::seconds>(length).count());
+  };
+  return named.with("times", Document::whole(downtime.times()))
+      .with("seconds", seconds(downtime.length()))
+      .with("reserve_seconds", seconds(downtime.on_reserve + downtime.shared))
+      .with("cause", downtime.causes.empty() ? Document() : Document(std::string(downtime.causes.back())))
+      .with("open", Document::boolean(one.is_open));
 }
 
 Document document_of(const Gap& gap) {
@@ -70,21 +83,24 @@ void print_lines(const std::vector<Episode>& lines, bool parts_routine) {
   for (std::size_t at = 0; at < lines.size(); ++at) {
     const Episode& one = lines[at];
     if (parts_routine && at > 0 && lines[at - 1].is_problem && !one.is_problem) table.add({});
-    table.add({clock_text(one.from), one.until - one.from < std::chrono::seconds(1) ? "-" : clock_text(one.until),
-               std::string(one.kind), one.subject, one.text});
+    const bool has_end = one.until - one.from >= std::chrono::seconds(1) && !(one.downtime && one.is_open);
+    table.add({clock_text(one.from), has_end ? clock_text(one.until) : "-",
+               std::string(one.kind == "late" ? "not responding" : one.kind), one.subject, one.text});
     if ((at + 1) % rows_at_once == 0) table.print();
   }
   table.print();
 }
 
-std::string closing_line(const Arguments& arguments, const std::string& node, const Coverage& coverage, bool is_empty) {
+std::string closing_line(const Arguments& arguments, const std::string& node, const Coverage& coverage, bool is_empty,
+                         bool has_left_reserves_out) {
   const bool is_whole =
       coverage.shortfall != Coverage::Shortfall::unreadable && std::ranges::none_of(coverage.gaps, is_notable);
   std::string start = "This is what has happened";
   if (is_empty && arguments.has("--problems")) {
     start = "No problem is recorded";
   } else if (is_empty) {
-    start = is_whole ? "No instance or node has come, failed or left" : "Nothing is recorded";
+    start = has_left_reserves_out ? "No own instance or node" : "No instance or node";
+    start = is_whole ? start + " has come, failed or left" : "Nothing is recorded";
   }
   std::set<std::string> others;
   for (const Filled& one : coverage.filled)
@@ -100,9 +116,9 @@ void note_what_is_missing(const Coverage& coverage, const Episodes& episodes, bo
     case Coverage::Shortfall::none:
       break;
     case Coverage::Shortfall::not_kept:
-      if (!is_json)
-        note(knows_other_nodes ? "no node that has responded has earlier events"
-                               : "this node has no earlier events; another node may, so name it in --nodes too");
+      if (is_json) break;
+      if (!knows_other_nodes) note("this node has no earlier events; another node may, so name it in --nodes too");
+      if (!coverage.unanswered.empty()) note(coverage.unanswered + " may have earlier events, but could not be asked");
       break;
     case Coverage::Shortfall::unreadable:
       note("the node cannot read its stored events at the moment, so older ones are missing");
@@ -113,18 +129,19 @@ void note_what_is_missing(const Coverage& coverage, const Episodes& episodes, bo
   }
   if (episodes.left_out > 0)
     note(counted(episodes.left_out, "older episode") + " did not fit; name a service or a shorter period");
-  if (const std::string times = times_of(coverage.gaps); !times.empty())
-    note("this node recorded nothing " + times + ", and no other node could fill that in");
+  if (const std::string lack = lack_text(coverage.gaps); !lack.empty())
+    note(lack + ", and no other node could fill that in");
 }
 
 int show_history(const Arguments& arguments) {
   // Otherwise glibc raises this threshold with each large list that is freed, and then keeps the memory of later ones.
   mallopt(M_MMAP_THRESHOLD, 128 << 10);  // NOLINT(concurrency-mt-unsafe): no other thread runs yet
   Session session(arguments);
-  PackedEvents events;
+  PackedEvents events(arguments.has("--reserves"));
   const Coverage coverage = read_events(session, arguments, events);
   const bool is_unread = coverage.shortfall == Coverage::Shortfall::unreadable;
-  if (events.of_instances.empty() && events.of_registry.empty() && arguments.has("SERVICE") && !is_unread) {
+  const bool has_no_events = events.of_instances.empty() && events.of_outages.empty() && events.of_registry.empty();
+  if (has_no_events && !events.has_left_reserves_out && arguments.has("SERVICE") && !is_unread) {
     if (const std::string doubt = session.doubt_about(arguments.text("SERVICE")); !doubt.empty()) {
       note_what_is_missing(coverage, {}, /*is_json=*/true, /*knows_other_nodes=*/false);
       throw Failure(exit_failed, doubt);
@@ -136,18 +153,20 @@ int show_history(const Arguments& arguments) {
     print_history_json(session, episodes, summary_of(episodes.list, events.texts), events.texts, coverage);
   } else if (arguments.has("--all")) {
     print_lines(episodes.list, /*parts_routine=*/false);
-    print_line(closing_line(arguments, session.node(), coverage, episodes.list.empty()));
+    print_line(closing_line(arguments, session.node(), coverage, episodes.list.empty(), events.has_left_reserves_out));
   } else {
     std::vector<Episode> lines = summary_of(episodes.list, events.texts);
     const auto problems = std::ranges::count(lines, true, &Episode::is_problem);
     if (!arguments.has("--problems")) lines = most_notable(std::move(lines), screen_lines);
     print_lines(lines, /*parts_routine=*/true);
-    print_line(closing_line(arguments, session.node(), coverage, lines.empty()));
+    print_line(closing_line(arguments, session.node(), coverage, lines.empty(), events.has_left_reserves_out));
     if (const auto more = problems - std::ranges::count(lines, true, &Episode::is_problem); more > 0)
       print_line("Add --problems to see " + counted(more, "more problem") + ".");
     if (lines.size() < episodes.list.size())
       print_line("Add --all to see each of the " + counted(std::ssize(episodes.list), "episode") + ".");
   }
+  if (!session.json() && has_no_events && events.has_left_reserves_out)
+    print_line("Add --reserves to see what has happened to reserves.");
   note_what_is_missing(coverage, episodes, session.json(), arguments.settings().nodes.size() > 1);
   return exit_done;
 }
@@ -159,8 +178,9 @@ Command history_command() {
   return {.name = "history",
           .summary = "Tell what has happened in the last day",
           .description =
-              "Sums up the events on one screen, in local time. Problems come first, such as outages, crash loops, "
-              "lost nodes and drains without an end. Deployments and other routine follow. Where the node was away, "
+              "Sums up the events on one screen, in local time. Problems come first, such as outages, failovers, "
+              "crash loops, lost nodes and drains without an end. Deployments and other routine follow. Where the node "
+              "was away, "
               "the events of another node fill the gap. `muster events` has the single events.",
           .parameters = {{.name = "SERVICE", .help = "Only this service"},
                          {.name = "--since",
@@ -168,7 +188,8 @@ Command history_command() {
                           .help = "The start, as an age (7d) or a time (03:15); 24h before the end by default"},
                          {.name = "--until", .value = "TIME", .help = "The end, as an age (2h) or a time (04:00)"},
                          {.name = "--problems", .help = "Only problems, and all of them"},
-                         {.name = "--all", .help = "Fold nothing: one line for each episode, the oldest first"}},
+                         {.name = "--all", .help = "Fold nothing: one line for each episode, the oldest first"},
+                         {.name = "--reserves", .help = "Also what has happened to the instances that are reserves"}},
           .examples = {"muster history", "muster history orders --since 7d",
                        "muster history --problems --since 22:00 --until 06:00"},
           .run = history::show_history};

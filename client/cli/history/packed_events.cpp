@@ -33,14 +33,15 @@ InstanceEvent packed_instance_event(const Document& event, Moment at, Texts& tex
   const std::string cause = event["cause"].text();
   const std::string finding = finding_of(event);
   const std::string id = event["id"].text();
-  InstanceEvent out{.from = at,
-                    .service = texts.add(shown_service(event["service"].text())),
-                    .id = texts.add(id.empty() ? event["absent_id"].text() : id),
-                    .version = texts.add(event["version"].text()),
-                    .previous_version = texts.add(event["previous_version"].text()),
-                    .cause = cause_named(cause),
-                    .before = listing_named(event["old_status"].text()),
-                    .after = listing_named(event["new_status"].text())};
+  InstanceEvent out{
+      .from = at,
+      .service = texts.add(shown_service(event["service"].text()) + (event["reserve"] ? " (reserve)" : "")),
+      .id = texts.add(id.empty() ? event["absent_id"].text() : id),
+      .version = texts.add(event["version"].text()),
+      .previous_version = texts.add(event["previous_version"].text()),
+      .cause = cause_named(cause),
+      .before = listing_named(event["old_status"].text()),
+      .after = listing_named(event["new_status"].text())};
   const std::string remark = out.cause == Cause::cancelled ? failure_remark(event) : "";
   out.is_crash = finding == "crashed";
   out.has_remark = !remark.empty();
@@ -54,10 +55,10 @@ InstanceEvent packed_instance_event(const Document& event, Moment at, Texts& tex
       std::ranges::any_of(event["changed"].items(), [](const Document& one) { return one.is("incarnation"); });
   out.is_of_absent = id.empty();
   out.has_end = static_cast<bool>(event["until"]);
-  if (out.cause == Cause::drained || out.cause == Cause::undrained || out.is_unexplained) {
+  if (out.is_decision()) {
     const std::string by = by_text(event);
     const std::string reason = event["reason"].text();
-    out.words = texts.add(event_words(event));
+    out.origin = texts.add(out.is_unexplained ? event_words(event) : by);
     out.reason = texts.add((by.empty() ? "" : ", " + by) + (reason.empty() ? "" : ": " + reason));
   } else {
     out.reason = texts.add(out.has_remark ? remark : event["reason"].text());
@@ -117,13 +118,28 @@ void Texts::seal() {
   index_.reset();
 }
 
-PackedEvents::PackedEvents() {
+PackedEvents::PackedEvents(bool with_reserves) : with_reserves_(with_reserves) {
   of_instances.reserve(bytes_max / sizeof(InstanceEvent));
 }
 
 void PackedEvents::add(const Document& event) {
   const auto at = moment_of(event["at"]);
   if (!at) return;
+  if (event["reserve"] && !with_reserves_) {
+    has_left_reserves_out = true;
+    return;
+  }
+  if (is_outage_event(event)) {
+    const std::string cause = event["cause"].text();
+    of_outages.push_back({.from = *at,
+                          .began_at = moment_of(event["began_at"]),
+                          .service = texts.add(shown_service(event["name"].text())),
+                          .finding = texts.add(event["finding"].text()),
+                          .served_by = texts.add(event["served_by"].text()),
+                          .is_failover = is_one_of(cause, {"failover_began", "failover_ended"}),
+                          .is_end = is_one_of(cause, {"outage_ended", "failover_ended"})});
+    return;
+  }
   if (!event["kind"]) {
     const InstanceEvent& added = of_instances.emplace_back(packed_instance_event(event, *at, texts));
     if (added.has_remark || added.fails_open || added.after == Listing::down ||
@@ -145,9 +161,10 @@ void PackedEvents::add(const Document& event) {
 std::size_t PackedEvents::bytes() const {
   constexpr std::size_t instance_event_bytes = sizeof(InstanceEvent) + 20;  // with the lists that point to it
   constexpr std::size_t failure_bytes = 32;
+  constexpr std::size_t outage_event_bytes = 300;      // with its share of a Downtime
   constexpr std::size_t registry_event_bytes = 1'000;  // with its strings, and the episode that it may become
   return texts.bytes() + of_instances.size() * instance_event_bytes + failures_ * failure_bytes +
-         of_registry.size() * registry_event_bytes;
+         of_outages.size() * outage_event_bytes + of_registry.size() * registry_event_bytes;
 }
 
 }  // namespace muster::cli::history

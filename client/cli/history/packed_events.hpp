@@ -60,7 +60,7 @@ struct InstanceEvent {
   Text version = {};
   Text previous_version = {};
   Text reason = {};  ///< Of a decision, it is the end of the episode's text: `, by alice: new disk`.
-  Text words = {};   ///< only of a decision, such as `drained`
+  Text origin = {};  ///< who has set or ended a drain; or the words for an unexplained removal
   Cause cause = Cause::other;
   Listing before = Listing::absent;
   Listing after = Listing::absent;
@@ -75,6 +75,21 @@ struct InstanceEvent {
 
   bool arrives() const { return before == Listing::absent && after != Listing::absent; }
   bool leaves() const { return before != Listing::absent && after == Listing::absent; }
+  bool recovers() const {
+    return cause == Cause::check_passing || (after == Listing::up && before != Listing::up && !fails_open);
+  }
+  bool is_decision() const { return cause == Cause::drained || cause == Cause::undrained || is_unexplained; }
+};
+
+/// The beginning or the end of a service's outage or failover.
+struct OutageEvent {
+  Moment from = {};
+  std::optional<Moment> began_at = {};  ///< of an end
+  Text service = {};
+  Text finding = {};
+  Text served_by = {};
+  bool is_failover = false;
+  bool is_end = false;
 };
 
 /// An event of a node or of a preservation.
@@ -91,7 +106,8 @@ struct PackedEvents {
   /// Whoever adds events stops here. The program itself and the episodes need the rest of 50 MB.
   static constexpr std::size_t bytes_max = std::size_t{31} << 20;
 
-  PackedEvents();
+  /// With `with_reserves`, the reserves of a service count as a service of their own. Otherwise they are left out.
+  explicit PackedEvents(bool with_reserves);
   /// Takes an event of /v1/events.
   void add(const Document& event);
   /// Includes what the rules will need for these events.
@@ -99,9 +115,12 @@ struct PackedEvents {
 
   Texts texts;
   std::vector<InstanceEvent> of_instances;
+  std::vector<OutageEvent> of_outages;
   std::vector<RegistryEvent> of_registry;
+  bool has_left_reserves_out = false;
 
  private:
+  bool with_reserves_;
   std::size_t failures_ = 0;  ///< at most so many failures can come of the events
 };
 

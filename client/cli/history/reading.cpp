@@ -7,6 +7,7 @@
 #include "client/cli/history/event_pages.hpp"
 #include "client/cli/history/period.hpp"
 #include "client/cli/output.hpp"
+#include "client/cli/sentences.hpp"
 #include "client/cli/wording.hpp"
 
 namespace muster::cli::history {
@@ -18,9 +19,12 @@ constexpr std::size_t own_bytes_max = PackedEvents::bytes_max - (std::size_t{1} 
 constexpr std::size_t gaps_asked_max = 20;
 /// A node that returns notices within this time that an instance has left meanwhile.
 constexpr std::chrono::minutes catching_up_max{5};
+/// A node that is cut off misses its peers one by one, the first so much earlier than the last.
+constexpr std::chrono::seconds losing_peers_max{5};
 
-Admin::Query history_filter(const Arguments& arguments, Moment since, std::optional<Moment> until) {
-  Admin::Query filter{{"since", time_text(since)}};
+Admin::Query history_filter(const Arguments& arguments, std::optional<Moment> since, std::optional<Moment> until) {
+  Admin::Query filter;
+  if (since) filter.emplace_back("since", time_text(*since));
   if (until) filter.emplace_back("until", time_text(*until));
   if (arguments.has("SERVICE")) filter.emplace_back("service", arguments.text("SERVICE"));
   return filter;
@@ -35,6 +39,13 @@ void order_appended(std::vector<Event>& events, std::size_t first, std::optional
   events.erase(std::remove_if(begin, events.end(), [&](const Event& one) { return one.from < since; }), events.end());
 }
 
+/// Removes those of the first `count` events that match.
+template <class Event, class Matches>
+void erase_among_first(std::vector<Event>& events, std::size_t count, Matches matches) {
+  const auto end = events.begin() + static_cast<std::ptrdiff_t>(count);
+  events.erase(std::remove_if(events.begin(), end, matches), end);
+}
+
 class HistoryReader {
  public:
   HistoryReader(Session& session, const Arguments& arguments, PackedEvents& events)
@@ -44,11 +55,14 @@ class HistoryReader {
 
  private:
   void read_own_events();
+  void read_earlier_outages();
   void fill_gaps();
   void fill_from(const std::string& url, bool with_start);
   Gaps read_gap(Session& peer, const Gap& gap);
   void add_returns(Session& peer, std::size_t own);
   void drop_replaced_events(std::size_t own, const Gaps& covered);
+  void drop_replaced_outages(std::size_t own, const Gaps& covered);
+  void correct_isolation(std::size_t own_of_registry, const Gaps& covered);
   void show_progress(std::size_t more);
 
   Session& session_;
@@ -73,6 +87,7 @@ Coverage HistoryReader::read() {
   coverage_.until = period.until;
   session_.prefer_ready_node();
   read_own_events();
+  if (coverage_.shortfall == Coverage::Shortfall::none) read_earlier_outages();
   fill_gaps();
   return coverage_;
 }
@@ -81,7 +96,7 @@ void HistoryReader::read_own_events() {
   const Admin::Query filter = history_filter(arguments_, asked_since_, coverage_.until);
   OlderEvents pages([&](Admin::Query query, bool is_first) {
     query.insert(query.end(), filter.begin(), filter.end());
-    return session_.read(session_.ask_events(query, /*with_absent=*/true, is_first ? "" : session_.node()));
+    return session_.read(session_.ask_events(query, /*with_optional=*/true, is_first ? "" : session_.node()));
   });
   Moment last_read = current_moment();
   while (pages.has_more() && events_.bytes() < own_bytes_max) {
@@ -93,6 +108,7 @@ void HistoryReader::read_own_events() {
   own_node_ = pages.page()["node"].text();
   const std::optional<Moment> kept_since = pages.has_more() ? std::nullopt : pages.kept_since();
   order_appended(events_.of_instances, 0, kept_since);
+  order_appended(events_.of_outages, 0, kept_since);
   order_appended(events_.of_registry, 0, kept_since);
   Moment since = pages.is_partial() ? last_read : kept_since.value_or(last_read);
   if (!kept_since && !pages.has_more())
@@ -107,6 +123,18 @@ void HistoryReader::read_own_events() {
   coverage_.of_node = pages.gaps();
   coverage_.gaps = without(credible(pages.gaps()), {Moment::min(), coverage_.since});
   if (coverage_.until) coverage_.gaps = without(coverage_.gaps, {*coverage_.until, Moment::max()});
+}
+
+/// An outage that has begun before the period may have no event in it, and its end does not tell its cause.
+void HistoryReader::read_earlier_outages() {
+  Admin::Query query = history_filter(arguments_, std::nullopt, asked_since_);
+  query.emplace_back("cause", "outage_began,outage_ended,failover_began,failover_ended");
+  query.emplace_back("limit", std::to_string(page_events_max));
+  const auto response = session_.ask_events(query, /*with_optional=*/false, session_.node());
+  if (!response) return;  // a node of 0.6.0 does not know these causes
+  const Document page = Document::parse(response->body);
+  for (const Document& event : page["events"].items())
+    if (is_outage_event(event)) events_.add(event);
 }
 
 /// The nodes that the user has named come first. Only they are asked for the time before this node's first event:
@@ -130,7 +158,8 @@ void HistoryReader::fill_gaps() {
     try {
       fill_from(urls[at], at < named || is_unreadable);
     } catch (const Failure&) {
-      continue;  // What this node could not fill remains a gap, of which the reader is told.
+      // What this node could not fill remains a gap, of which the reader is told.
+      if (at < named) coverage_.unanswered = urls[at];
     }
   }
 }
@@ -169,14 +198,16 @@ Gaps HistoryReader::read_gap(Session& peer, const Gap& gap) {
   const Admin::Query filter = history_filter(arguments_, gap.from, gap.until + std::chrono::milliseconds(1));
   OlderEvents pages([&](Admin::Query query, bool) {
     query.insert(query.end(), filter.begin(), filter.end());
-    Document page = Document::parse(value_of(peer.ask_events(query, /*with_absent=*/true)).body);
+    Document page = Document::parse(value_of(peer.ask_events(query, /*with_optional=*/true)).body);
     if (page["node"].is(own_node_)) throw Failure(exit_failed, "it is the same node under another name");
     return page;
   });
   const std::size_t own = events_.of_instances.size();
+  const std::size_t own_of_outages = events_.of_outages.size();
   const std::size_t own_of_registry = events_.of_registry.size();
   const auto undo = [&] {
     events_.of_instances.resize(own);
+    events_.of_outages.resize(own_of_outages);
     events_.of_registry.resize(own_of_registry);
   };
   const auto is_of_own_node = [&](const Document& event) {
@@ -211,9 +242,13 @@ Gaps HistoryReader::read_gap(Session& peer, const Gap& gap) {
                  events.end());
   };
   keep_covered(events_.of_instances, own);
+  keep_covered(events_.of_outages, own_of_outages);
   keep_covered(events_.of_registry, own_of_registry);
+  if (covered.empty()) return covered;
   drop_replaced_events(own, covered);
+  drop_replaced_outages(own_of_outages, covered);
   add_returns(peer, own_of_registry);
+  if (gap.is_isolation()) correct_isolation(own_of_registry, covered);
   return covered;
 }
 
@@ -234,7 +269,7 @@ void HistoryReader::add_returns(Session& peer, std::size_t own) {
   query.emplace_back("cause", "node_back,node_joined");
   query.emplace_back("after", "0");
   query.emplace_back("limit", std::to_string(page_events_max));
-  const auto response = peer.ask_events(query, /*with_absent=*/false);
+  const auto response = peer.ask_events(query, /*with_optional=*/false);
   if (!response) return;
   const Document page = Document::parse(response->body);
   for (const Document& event : page["events"].items()) {
@@ -246,10 +281,10 @@ void HistoryReader::add_returns(Session& peer, std::size_t own) {
 }
 
 /// A node that returns records the last change of each instance, or only that it has left. The other node's events,
-/// which follow the first `own`, tell the same in full.
+/// which follow the first `own`, tell the same in full. A node that is cut off also blames instances for its own
+/// silence.
 void HistoryReader::drop_replaced_events(std::size_t own, const Gaps& covered) {
   std::vector<InstanceEvent>& events = events_.of_instances;
-  if (events.size() == own) return;
   const auto key_of = [](const InstanceEvent* event) { return std::pair(event->service, event->id); };
   std::vector<const InstanceEvent*> told;
   told.reserve(events.size() - own);
@@ -260,11 +295,31 @@ void HistoryReader::drop_replaced_events(std::size_t own, const Gaps& covered) {
                             event.from <= covered.back().until + catching_up_max;
     const bool is_inside = lies_in(covered, event.from);
     if (!may_repeat && !is_inside) return false;
+    const bool is_verdict = event.cause == Cause::check_failing || (event.cause == Cause::other && !event.is_crash);
+    if (is_inside && is_verdict && covered.front().is_isolation()) return true;
     const auto last = std::ranges::lower_bound(told, key_of(&event), {}, key_of);
     return last != told.end() && key_of(*last) == key_of(&event) && (is_inside || (*last)->leaves());
   };
-  const auto end = events.begin() + static_cast<std::ptrdiff_t>(own);
-  events.erase(std::remove_if(events.begin(), end, is_replaced), end);
+  erase_among_first(events, own, is_replaced);
+}
+
+/// Only the other node says which outages have begun in the gap. An own event after it may still end one of them.
+void HistoryReader::drop_replaced_outages(std::size_t own, const Gaps& covered) {
+  for (OutageEvent& event : std::span(events_.of_outages).first(own))
+    if (event.began_at && lies_in(covered, *event.began_at)) event.began_at.reset();
+  erase_among_first(events_.of_outages, own, [&](const OutageEvent& one) { return lies_in(covered, one.from); });
+}
+
+/// This node has recorded that it lost all others. Since one of them went on, it was this node that was lost.
+void HistoryReader::correct_isolation(std::size_t own_of_registry, const Gaps& covered) {
+  const Moment from = covered.front().from, until = covered.back().until;
+  erase_among_first(events_.of_registry, own_of_registry, [&](const RegistryEvent& one) {
+    return is_one_of(one.cause, {"node_unreachable", "preservation_began"}) && one.from >= from - losing_peers_max &&
+           one.from <= until;
+  });
+  events_.of_registry.push_back({.from = from, .cause = "node_unreachable", .subject = own_address_});
+  if (!session_.isolated() || until < coverage_.of_node.back().until)
+    events_.of_registry.push_back({.from = until, .cause = "node_back", .subject = own_address_});
 }
 
 }  // namespace

@@ -27,6 +27,7 @@ struct Coverage {
   Gaps of_node = {};  ///< as the node that was asked has named them
   Gaps gaps = {};     ///< what remains of those
   std::vector<Filled> filled = {};
+  std::string unanswered = {};  ///< a node that the user has named, and that could not be asked
 };
 
 /// Reads the events of the period that the arguments name, and fills the node's gaps from other nodes.

@@ -15,8 +15,10 @@ namespace muster::cli::history {
 
 /// Events of one kind and subject belong together unless they are further apart than this.
 inline constexpr std::chrono::minutes episode_pause{5};
-/// The same for the failures of one instance.
+/// The same for the failures of one instance, and for the outages of one service.
 inline constexpr std::chrono::hours flap_pause{1};
+/// Spring reports DOWN just before it deregisters.
+inline constexpr std::chrono::seconds shutdown_max{60};
 
 template <class Item>
 using Burst = std::span<const Item* const>;
@@ -92,6 +94,9 @@ std::vector<bool> add_deployments(ServiceEvents& service);
 void name_deployments_of_loops(ServiceEvents& service, const std::vector<Loop>& loops);
 /// Adds drains and unexplained removals, which state their own reasons.
 void add_decisions(ServiceEvents& service, const std::vector<bool>& is_deployed);
+/// Adds the times in which the service had no own instance that worked, or needed its reserve. The events must be
+/// ordered by time, and may begin before the period.
+void add_outages(ServiceEvents& service, std::span<const OutageEvent> events, const Coverage& coverage);
 void add_registry_episodes(const std::vector<RegistryEvent>& events, const Gaps& gaps, std::vector<Episode>& out);
 
 }  // namespace muster::cli::history

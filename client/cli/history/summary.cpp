@@ -12,6 +12,8 @@ namespace {
 
 /// Episodes of more services than this are folded into one line. Problems and new versions have the higher limit.
 constexpr std::size_t unfolded_routine_max = 3, unfolded_notable_max = 5;
+/// So many outages get a line before any other problem does.
+constexpr int leading_outages_max = 5;
 
 std::string_view subject_in(const Episode* episode) {
   return episode->subject;
@@ -53,6 +55,15 @@ Episode line_of_many(Burst<Episode> group, const Texts& texts) {
   Episode line = folded(group);
   const bool of_hosts = line.about == Episode::About::host;
   line.subject = counted(count_distinct(group, subject_in), of_hosts ? "host" : "service");
+  if (line.downtime) {
+    std::vector<ServiceDowntime> parts;
+    for (const Episode* one : group) parts.push_back({one->subject, one->downtime.get()});
+    line.downtime = std::make_shared<const Downtime>(sum_of(parts));
+    line.text = line.kind == "failback" ? "the own instances of " + few_names(group, subject_in, std::identity()) +
+                                              " have taken over from their reserves"
+                                        : downtime_text(parts);
+    return line;
+  }
   line.text = instances_text(group) + (of_hosts ? " on " : " of ") + few_names(group, subject_in, std::identity()) +
               texts[line.remark];
   if (brings_version(line)) line.text += ", with new versions";
@@ -61,6 +72,7 @@ Episode line_of_many(Burst<Episode> group, const Texts& texts) {
 }
 
 int rank_of(const Episode& one) {
+  if (one.is_outage() && one.downtime->is_failure()) return one.is_open ? -2 : -1;
   if (one.is_broken) return 0;
   if (one.is_problem) return one.is_open ? 1 : 2;
   if (brings_version(one)) return 3;
@@ -87,7 +99,8 @@ std::vector<Episode> summary_of(const std::vector<Episode>& episodes, const Text
   });
   std::ranges::sort(rest);
   const auto key_of = [](const Episode& one) {
-    return std::tuple(one.kind, one.remark, one.is_open, brings_version(one));
+    return std::tuple(one.kind, one.remark, one.is_open, brings_version(one),
+                      one.downtime && one.kind != "failback" ? one.downtime->pattern() : 0U);
   };
   for_each_burst(std::move(rest), episode_pause, key_of, [&](Burst<Episode> group) {
     const bool is_routine = !group.front()->is_problem && !brings_version(*group.front());
@@ -100,6 +113,7 @@ std::vector<Episode> summary_of(const std::vector<Episode>& episodes, const Text
     if (line.is_in_gap) line.text += " (events may be missing)";
   }
   std::ranges::sort(lines, [](const Episode& a, const Episode& b) {
+    if (a.is_outage() != b.is_outage()) return a.is_outage();
     return std::tie(b.is_problem, a.from, a.subject, a.kind, a.text) <
            std::tie(a.is_problem, b.from, b.subject, b.kind, b.text);
   });
@@ -121,9 +135,11 @@ std::vector<Episode> most_notable(std::vector<Episode> lines, std::size_t count)
   for (const Episode& line : lines)
     claims.push_back({!line.is_problem, 0, rank_of(line), lines.size() - claims.size()});
   std::sort(claims.begin(), claims.end());
-  std::map<std::string_view, int> turns;
-  for (Claim& claim : claims)
-    if (!claim.is_routine) claim.turn = turns[lines[lines.size() - claim.age].kind]++;
+  std::map<std::string_view, int> turns{{"outage", 1 - leading_outages_max}};
+  for (Claim& claim : claims) {
+    const Episode& line = lines[lines.size() - claim.age];
+    if (!claim.is_routine) claim.turn = turns[line.is_outage() ? "outage" : line.kind]++;
+  }
   std::sort(claims.begin(), claims.end());
   claims.resize(count);
   std::ranges::sort(claims, std::greater(), &Claim::age);

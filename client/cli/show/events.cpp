@@ -84,7 +84,7 @@ Result<Admin::Response> EventPrinter::ask(Admin::Query query, const std::string&
   query.insert(query.end(), filter_.begin(), filter_.end());
   if (period_.since) query.emplace_back("since", time_text(*period_.since));
   if (period_.until) query.emplace_back("until", time_text(*period_.until));
-  return session_.ask_events(query, /*with_absent=*/!session_.json(), node);
+  return session_.ask_events(query, /*with_optional=*/!session_.json(), node);
 }
 
 /// The newest page is kept. Of older ones, it only looks for the first event, and then reads them again from there.
@@ -132,8 +132,8 @@ void EventPrinter::print_past(std::optional<std::int64_t> count) {
     note("the node's events reach back only to " + event_time_text(oldest_page["kept_since"]));
   }
   if (is_partial_) note("the node cannot read its stored events at the moment, so older ones are missing");
-  if (const std::string times = history::times_of(history::credible(gaps)); !times.empty())
-    note("this node recorded nothing " + times + "; `muster history` asks the other nodes too");
+  if (const std::string lack = history::lack_text(history::credible(gaps)); !lack.empty())
+    note(lack + "; `muster history` asks the other nodes too");
 }
 
 /// Whether to go on from a page that was read forwards. A partial page of 0.5.0 leaps over the events that the node
@@ -223,7 +223,7 @@ void EventPrinter::print(const std::vector<Document>& events) {
       print_json(event);
       continue;
     }
-    const std::string scope = joined({event["kind"].text(), event["name"].text()}, " ");
+    const std::string scope = joined({is_outage_event(event) ? "" : event["kind"].text(), event["name"].text()}, " ");
     table_.add({event_time_text(event["at"]), event_words(event), shown_service(event["service"].text(scope)),
                 event["id"].text(event["absent_id"].text("-")), event["by"].text("-"), details_of(event)});
   }
@@ -288,7 +288,11 @@ Command events_command() {
                                       "node_relayed",
                                       "node_back",
                                       "node_joined",
-                                      "node_started"}},
+                                      "node_started",
+                                      "outage_began",
+                                      "outage_ended",
+                                      "failover_began",
+                                      "failover_ended"}},
                          {.name = "--since", .value = "TIME", .help = "All events since an age (2h) or a time (03:15)"},
                          {.name = "--until", .value = "TIME", .help = "Only events before this age or time"},
                          {.name = "--limit", .value = "N", .help = "The last N events; 50 without --since"},

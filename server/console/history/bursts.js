@@ -11,13 +11,14 @@ import { serviceText } from '../lib/names.js';
  * @property {string} subject
  * @property {string} text
  * @property {string[]} path that of the subject's page
+ * @property {import('./downtime.js').Downtime} [downtime] of an outage, a failover or a failback
  * @property {number} [instances]
  * @property {string} [version]
  * @property {string} [previous] the version before it
  * @property {string} [host] of a decision about instances at one address
  * @property {string} [remark] who has decided, and why
  * @property {boolean} [problem]
- * @property {boolean} [open] a failure without a recovery, or a drain without an end
+ * @property {boolean} [open] a failure without a recovery, or an outage, failover or drain without an end
  * @property {boolean} [broken] a deployment that was followed by a crash loop, or that loop
  * @property {boolean} [detail] a part of another episode, which the summary leaves out
  * @property {boolean} [inGap] some of its events may be missing
@@ -25,8 +26,10 @@ import { serviceText } from '../lib/names.js';
 
 /** Events of one kind and subject belong together unless they are further apart than this. */
 export const PAUSE_MS = 300_000;
-/** The same for the failures of one instance. */
+/** The same for the failures of one instance, and for the outages of one service. */
 export const FLAP_PAUSE_MS = 3_600_000;
+/** Spring reports DOWN just before it deregisters. */
+export const SHUTDOWN_MAX_MS = 60_000;
 
 /** @template T @param {T[]} list */
 export const lastOf = (list) => list[list.length - 1];
@@ -39,6 +42,8 @@ export const inOrder = (a, b) =>
   byTime(a, b) || byText(a.subject, b.subject) || byText(a.kind, b.kind) || byText(a.text, b.text);
 /** Whether it is about nodes or a preservation. @param {Episode} episode */
 export const isOfRegistry = ({ path }) => path.length === 1;
+/** Whether it is an outage, or a failover that needs attention. @param {Episode} episode */
+export const isOutage = ({ downtime, problem }) => Boolean(downtime && problem);
 /** @param {RegistryEvent} event */
 export const arrives = (event) => Boolean(!event.old_status && event.new_status);
 /** @param {RegistryEvent} event */
@@ -47,7 +52,12 @@ export const leaves = (event) => Boolean(event.old_status && !event.new_status);
 export const idOf = (event) => event.id ?? event.absent_id;
 /** @param {RegistryEvent} event */
 export const nameOf = ({ service = '', id }) => `${serviceText(service)} ${id}`;
-/** @param {RegistryEvent} event */
+/** An id that begins with the name of its service stands alone. @param {RegistryEvent} event */
+export function labelOf({ service = '', id = '' }) {
+  const name = serviceText(service);
+  return id.startsWith(name) && /^[-_.:]/.test(id.slice(name.length)) ? id : `${name} ${id}`;
+}
+/** @param {{service?: string}} event */
 export const aboutService = ({ service = '' }) => ({ subject: serviceText(service), path: ['services', service] });
 
 /** Groups the items of one key, and begins a new group after each pause. The items must be ordered by time.

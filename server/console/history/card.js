@@ -90,7 +90,8 @@ function legend(rows) {
   const states = new Set(rows.flatMap(({ spans }) => spans.map(({ state }) => state)));
   return h('p.legend', null,
     Object.entries(SPAN_LOOKS).map(([state, { tone, word }]) => states.has(state) &&
-      h('span', { key: state }, h(`i.span.is-${state}.${tone}`), word, state === 'late' && ', but still called')),
+      h('span', { key: state }, h(`i.span.is-${state}.${tone}`), word,
+        ['late', 'not_responding'].includes(state) && ', but still called')),
     h('span.hint', null, 'For the cause, point at a strip, or use Tab and the arrow keys.'));
 }
 

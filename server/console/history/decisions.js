@@ -19,14 +19,26 @@ function fatesOfDrains(events, deployed) {
     /** @type {TimedEvent[]} the events of the one that lasts */
     let drain = [];
     let restarted = false;
+    const end = (/** @type {TimedEvent[]} */ ended) => {
+      if (restarted) for (const one of ended) fates.set(one, 'deployment');
+      drain = drain.filter((one) => !ended.includes(one));
+    };
+    const endAll = () => {
+      end(drain);
+      restarted = false;
+    };
     for (const event of own) {
-      const { cause, new_status: after } = event;
+      const { cause, by, new_status: after } = event;
+      if (event.old_status === 'UP') endAll(); // the node has missed the end
       if (cause === 'drained' || (cause === 'undrained' && drain.length > 0)) drain.push(event);
       restarted ||= drain.length > 0 && deployed.has(event);
-      // The drain of another owner may go on.
-      if (after !== 'UP' && (cause !== 'undrained' || after === 'OUT_OF_SERVICE')) continue;
-      if (restarted) for (const one of drain) fates.set(one, 'deployment');
-      [drain, restarted] = [[], false];
+      if (after === 'UP' || (cause === 'undrained' && after !== 'OUT_OF_SERVICE')) {
+        endAll();
+      } else if (cause === 'undrained') {
+        // Another drain goes on, or the instance is out of service by itself. So only its author's last one has ended.
+        const last = drain.filter((one) => one.cause === 'drained' && one.by === by).at(-1);
+        if (last) end([last, event]);
+      }
     }
     const listed = lastOf(own).new_status;
     for (const one of drain) {

@@ -127,10 +127,13 @@ export function nameDeploymentsOfLoops(loops, moves, events) {
     }
     const { previous } = origin;
     const since = crashing ? 'crashing since' : 'failing since';
-    const change = !version ? 'a deployment' : previous ? `${previous} → ${version}` : `a deployment of ${version}`;
-    Object.assign(loop, { text: `${change}; ${since}: ${loop.text}`, previous, broken: true });
+    const change = version && previous
+      ? `${previous} → ${version}; ${since} that deployment`
+      : `${since} ${version ? `the deployment of ${version}` : 'a deployment'}`;
+    Object.assign(loop, { text: `${change}: ${loop.text}`, previous, broken: true });
     if (deployment && !deployment.broken) {
-      Object.assign(deployment, { text: `${deployment.text}; ${since}`, broken: true, problem: true });
+      const text = `${deployment.text}; repeated ${crashing ? 'crashes' : 'failures'} followed`;
+      Object.assign(deployment, { text, broken: true, problem: true });
     }
   }
 }

@@ -4,15 +4,15 @@
 /** @import {TimedGap} from './gaps.js' */
 /** @import {TimedEvent} from './load.js' */
 import { count, duration } from '../lib/text.js';
-import { failsOpen, failureRemark, isCrash, isRegisteredAnew, isUnexplained } from '../parts/events.js';
+import { failureRemark, isCrash, isRegisteredAnew, isUnexplained, recovers } from '../parts/events.js';
 import {
-  aboutService, burstsOf, byTime, episodeOf, fewNames, FLAP_PAUSE_MS, lastOf, nameOf, PAUSE_MS,
+  aboutService, burstsOf, byTime, episodeOf, fewNames, FLAP_PAUSE_MS, labelOf, lastOf, nameOf, PAUSE_MS,
+  SHUTDOWN_MAX_MS,
 } from './bursts.js';
 import { isInterrupted, liesIn } from './gaps.js';
 
 const FLAPS_MIN = 3;
 const HOST_PAUSE_MS = 90_000; // the leases of a dead host end within this time, by default
-const SHUTDOWN_MAX_MS = 60_000; // Spring reports DOWN just before it deregisters
 
 /** @typedef {{from: number, until: number, event: TimedEvent, kind: string, reason: string, end: string,
  *   called?: boolean, endedUnseen?: boolean, reported?: boolean}} Failure One failure of one instance. `kind` is empty
@@ -67,7 +67,7 @@ function failuresIn(events) {
       Object.assign(failure, { until: from, end });
       const soon = from - failure.from <= SHUTDOWN_MAX_MS;
       if (cause === 'cancelled' && failure.reported && soon) failure.kind = '';
-    } else if (cause === 'check_passing' || (after === 'UP' && before !== 'UP' && !failsOpen(event))) {
+    } else if (recovers(event)) {
       Object.assign(failure, { until: from, end: 'up again' });
       open.delete(nameOf(event));
     }
@@ -97,8 +97,8 @@ function outcomeOf(group, gaps) {
 /** @param {Failure[]} group @param {TimedGap[]} gaps @param {boolean} [withServices] @returns {Episode} */
 function episodeOfFailures(group, gaps, withServices) {
   const [{ from, kind, event: first }] = group;
-  const names = group.map(({ event }) => (withServices ? nameOf(event) : event.id));
-  const instances = new Set(names).size;
+  const names = group.map(({ event }) => (withServices ? labelOf(event) : event.id));
+  const instances = new Set(group.map(({ event }) => nameOf(event))).size;
   const repeats = group.length > 1 ? `, ${count(group.length, 'time')}` : '';
   const cause = `${instances === 1 ? repeats : ' failed. Last cause'}: ${causeText(lastOf(group), gaps)}`;
   return {

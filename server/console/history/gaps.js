@@ -2,8 +2,9 @@
 /** @import {Gap} from '../lib/documents.js' */
 import { now } from '../lib/text.js';
 
-/** @typedef {{from: number, until: number, notable: boolean}} TimedGap `notable`: a reader must be told of it. A quick
- *   restart is not worth that, since the node catches up afterwards. */
+/** @typedef {{from: number, until: number, notable: boolean, isolated: boolean}} TimedGap `notable`: a reader must be
+ *   told of it. A quick restart is not worth that, since the node catches up afterwards. `isolated`: the node was cut
+ *   off from the others. It did record events, but they may be incomplete or wrong. */
 
 const CLOCK_DIFFERENCE_MAX_MS = 60_000;
 const NOTABLE_MIN_MS = 15_000; // a node itself records no shorter pause
@@ -16,7 +17,8 @@ export const isAhead = (time) => time > now() + CLOCK_DIFFERENCE_MAX_MS;
 export function credible(gaps) {
   return gaps.map((gap) => {
     const [from, until] = [Date.parse(gap.from), Date.parse(gap.until)];
-    return { from, until, notable: until - from >= NOTABLE_MIN_MS || gap.reason === 'not_stored' };
+    const notable = until - from >= NOTABLE_MIN_MS || gap.reason === 'not_stored';
+    return { from, until, notable, isolated: gap.reason === 'isolated' };
   }).filter(({ until }) => !isAhead(until));
 }
 

@@ -2,10 +2,11 @@
 /** @import {EventPage, Gap, RegistryEvent} from '../lib/documents.js' */
 /** @import {Query} from '../lib/place.js' */
 /** @import {Episode} from './bursts.js' */
-import { read } from '../lib/api.js';
+import { orNull, read } from '../lib/api.js';
 import { session } from '../lib/session.js';
 import { now } from '../lib/text.js';
-import { lastOf } from './bursts.js';
+import { isOutageEvent, OUTAGE_CAUSES, readEvents } from '../parts/events.js';
+import { byTime, lastOf } from './bursts.js';
 import { episodesOf } from './episodes.js';
 import { isAhead } from './gaps.js';
 import { summaryOf } from './summary.js';
@@ -15,6 +16,7 @@ export const RANGES = { hour: 3_600_000, day: 86_400_000, week: 604_800_000 };
 const PAGE = 1000;
 const EVENTS_MAX = 20_000;
 const OLDER_PAGES_PER_POLL = 4;
+const LENGTH_AGE_MAX_MS = 5000; // how old the length of an outage may be that still lasts
 
 /**
  * @typedef {RegistryEvent & {from: number}} TimedEvent
@@ -24,7 +26,10 @@ const OLDER_PAGES_PER_POLL = 4;
  * @property {string} numbering numbers hold only for one start of one node
  * @property {number} next
  * @property {number | null} previous where the older events begin that are not loaded
- * @property {TimedEvent[]} events ordered by time; the same array until they change
+ * @property {TimedEvent[]} events ordered by time
+ * @property {TimedEvent[]} earlier those of outages before the range
+ * @property {boolean} withReserves whether the episodes and the strips include the instances that are reserves
+ * @property {number} summedAt when the episodes were made
  * @property {Episode[]} episodes
  * @property {Episode[]} summary
  * @property {Gap[]} gaps
@@ -46,7 +51,7 @@ const previousOf = (page, before) => page.previous ?? (page.partial ? page.event
  *   what is still valid, the newest page with older ones after it, and where further ones begin */
 async function readPages(query, known) {
   /** @type {EventPage} */
-  const fresh = await read('events', { ...query, after: known?.next });
+  const fresh = await readEvents({ ...query, after: known?.next });
   if (!known) return [null, [fresh], previousOf(fresh, fresh.next + 1)];
   if (numberingOf(fresh) !== known.numbering || fresh.dropped || fresh.partial || fresh.events.length === PAGE) {
     return readPages(query, null);
@@ -55,12 +60,23 @@ async function readPages(query, known) {
   let { previous } = known;
   const room = Math.min(OLDER_PAGES_PER_POLL, Math.floor((EVENTS_MAX - known.events.length) / PAGE));
   while (pages.length <= room && previous && !lastOf(pages).partial) {
-    const older = await read('events', { ...query, before: previous });
+    const older = await readEvents({ ...query, before: previous });
     if (numberingOf(older) !== known.numbering) break;
     pages.push(older);
     previous = previousOf(older, previous);
   }
   return [known, pages, previous];
+}
+
+/** @param {EventPage} page @returns {TimedEvent[]} */
+const timedEventsOf = ({ events }) => events.map((event) => ({ ...event, from: Date.parse(event.at) }));
+
+/** An outage that has begun before the range may have no event in it, and its end does not tell its cause.
+ * @param {Query} scope @param {string} until */
+async function readEarlierOutages(scope, until) {
+  if (Object.keys(scope).some((name) => name !== 'service')) return [];
+  const page = await read('events', { ...scope, cause: OUTAGE_CAUSES.join(), until, limit: PAGE }).catch(orNull(400));
+  return page ? timedEventsOf(page).sort(byTime) : [];
 }
 
 /** Only the page that passes a damaged part of the file may have its gap.
@@ -78,26 +94,34 @@ export async function loadHistory(scope, range) {
   if (!Object.hasOwn(RANGES, range)) range = 'day';
   const key = JSON.stringify([scope, range, session.who]);
   const start = now() - RANGES[range];
-  const query = { ...scope, since: new Date(start).toISOString(), limit: PAGE, absent: 'true' };
+  const query = { ...scope, since: new Date(start).toISOString(), limit: PAGE };
   const [known, pages, further] = await readPages(query, kept?.key === key ? kept : null);
   const gaps = gapsOf(known, pages);
   let previous = further;
-  let { events, episodes, summary } = known ?? { events: [], episodes: [], summary: [] };
-  const added = pages.flatMap((page) => page.events).map((event) => ({ ...event, from: Date.parse(event.at) }));
+  let { events, earlier, summedAt, episodes, summary } = known ??
+    { events: [], earlier: await readEarlierOutages(scope, query.since), summedAt: 0, episodes: [], summary: [] };
+  const withReserves = Boolean(scope.id);
+  const added = pages.flatMap(timedEventsOf);
   const keptSince = Date.parse(pages[0].kept_since);
   // Of earlier times, a node that has started empty knows only each instance's last change, which tells a false story.
   const recorded = Math.max(start, pages[0].partial || isAhead(keptSince) ? 0 : keptSince);
-  if (added.length > 0 || events[0]?.from < recorded || gaps.length !== known?.gaps.length) {
+  const hasAged = now() - summedAt > LENGTH_AGE_MAX_MS && episodes.some(({ downtime, open }) => downtime && open);
+  if (added.length > 0 || events[0]?.from < recorded || gaps.length !== known?.gaps.length || hasAged ||
+    previous !== known.previous) {
+    earlier = [...earlier, ...events.filter((one) => one.from < start && isOutageEvent(one))].slice(-PAGE);
     events = [...events, ...added].filter(({ from }) => from >= recorded).sort((a, b) => a.number - b.number);
     if (events.length > EVENTS_MAX) previous = events[events.length - EVENTS_MAX].number;
     events = events.slice(-EVENTS_MAX).sort((a, b) => a.from - b.from);
-    episodes = episodesOf(events, gaps);
-    summary = summaryOf(episodes);
+    // Among events that are not loaded, an earlier outage may have ended.
+    const told = [...previous || recorded > start ? [] : earlier, ...events];
+    episodes = episodesOf(told.filter(({ reserve }) => withReserves || !reserve), gaps, recorded);
+    [summary, summedAt] = [summaryOf(episodes), now()];
   }
   const oldest = events.find(({ number }) => number === previous) ?? events[0];
   const since = previous || isAhead(keptSince) ? Math.max(recorded, Math.min(now(), oldest?.from ?? now())) : recorded;
   const partial = Boolean(lastOf(pages).partial && !lastOf(pages).previous);
   const [{ next }, numbering] = [pages[0], numberingOf(pages[0])];
-  kept = { key, range, numbering, next, previous, events, episodes, summary, gaps, since, partial };
+  kept = { key, range, numbering, next, previous, events, earlier, withReserves, summedAt, episodes, summary, gaps,
+    since, partial };
   return kept;
 }

@@ -1,9 +1,11 @@
 // Works out from events, and from the present, in which state each instance was at each time.
 /** @import {Instance, Key} from '../lib/documents.js' */
+/** @import {TimedGap} from './gaps.js' */
 /** @import {History, TimedEvent} from './load.js' */
 import { keyOf } from '../actions/targets.js';
+import { isReserve } from '../lib/own_instances.js';
 import { failureRemark, isRegisteredAnew, isUnexplained } from '../parts/events.js';
-import { stateOf } from '../parts/states.js';
+import { doesNotRespond, stateOf } from '../parts/states.js';
 import { lastOf } from './bursts.js';
 import { credible } from './gaps.js';
 
@@ -15,20 +17,23 @@ import { credible } from './gaps.js';
  * @typedef {Key & {key: string, address: string, present?: Instance, events: TimedEvent[], spans: Span[]}} Track
  */
 
-const WORST_FIRST = ['down', 'lost', 'late', 'preserved', 'unknown', 'drained', 'out_of_service', 'starting', 'absent',
-  'unrecorded', 'up'];
+const WORST_FIRST = ['down', 'lost', 'not_responding', 'late', 'preserved', 'unknown', 'drained', 'out_of_service',
+  'starting', 'absent', 'unrecorded', 'up'];
 /** @param {{state: string}} span */
 const rankOf = ({ state }) => WORST_FIRST.indexOf(state);
 /** @param {{state: string}} span */
 export const isFailure = (span) => rankOf(span) <= WORST_FIRST.indexOf('unknown');
 
+/** @param {Instance} instance */
+export const presentState = (instance) => (doesNotRespond(instance) ? 'not_responding' : stateOf(instance));
+
 /** @param {TimedEvent[]} events @param {Instance | undefined} present @param {Period[]} gaps @returns {Change[]} */
 function changesOf(events, present, gaps) {
   const first = (/** @type {string[]} */ ...causes) => events.find(({ cause }) => causes.includes(cause))?.cause;
   let drained = (first('drained', 'undrained') ?? (present?.override && 'undrained')) === 'undrained';
-  let late = first('check_failing', 'check_passing') === 'check_passing';
-  const stateAt = (/** @type {string | null | undefined} */ status) =>
-    (status === 'UP' && late ? 'late' : status === 'OUT_OF_SERVICE' && drained ? 'drained' : status?.toLowerCase());
+  let silent = first('check_failing', 'check_passing') === 'check_passing';
+  const stateAt = (/** @type {string | null | undefined} */ status) => (status === 'UP' && silent ? 'not_responding'
+    : status === 'OUT_OF_SERVICE' && drained ? 'drained' : status?.toLowerCase());
   let status = events.length > 0 ? events[0].old_status : present?.status;
   /** @type {Change[]} */
   const changes = [{ from: 0, state: events.length > 0 ? stateAt(status) ?? 'absent' : 'unrecorded' }];
@@ -48,28 +53,30 @@ function changesOf(events, present, gaps) {
     if (event.old_status !== status) catchUp(from, stateAt(event.old_status));
     status = event.new_status;
     drained = cause === 'drained' || (cause === 'undrained' ? status === 'OUT_OF_SERVICE' : drained);
-    late = cause === 'check_failing' || (late && cause !== 'check_passing' && Boolean(status) && status !== 'DOWN');
+    silent = cause === 'check_failing' || (silent && cause !== 'check_passing' && Boolean(status) && status !== 'DOWN');
     if (!status && !event.old_status) continue;
     const failed = cause === 'cancelled' ? failureRemark(event) : !isUnexplained(event);
     const state = stateAt(status) ?? (failed ? 'lost' : 'absent');
     if (state !== lastOf(changes).state || isRegisteredAnew(event)) changes.push({ from, state, event });
   }
-  const [last, state] = [lastOf(changes), present && stateOf(present)];
+  const [last, state] = [lastOf(changes), present && presentState(present)];
   // A late heartbeat is no event, so only the present one is known.
-  const since = (state === 'late' || state === 'preserved') && present?.why.find(({ cause }) => cause === state)?.since;
+  const doubt = present?.status === 'UP' && present.lease.state !== 'ok' && present.lease.state;
+  const since = doubt && present.why.find(({ cause }) => cause === doubt)?.since;
   if (state && since && state !== last.state) changes.push({ from: Math.max(last.from, Date.parse(since)), state });
   else if (state ? state !== last.state : status) catchUp(Infinity, state);
   return changes;
 }
 
-/** @param {Change[]} changes @param {Period[]} gaps @param {Period} period @returns {Span[]} */
+/** What a node has seen while it was cut off stays in view.
+ * @param {Change[]} changes @param {TimedGap[]} gaps @param {Period} period @returns {Span[]} */
 function spansOf(changes, gaps, period) {
   return changes.flatMap((change, index) => {
     let from = Math.max(change.from, period.from);
     const until = Math.min(changes[index + 1]?.from ?? Infinity, period.until);
     const spans = [];
     for (const gap of gaps) {
-      if (gap.until <= from || gap.from >= until) continue;
+      if (gap.until <= from || gap.from >= until || (gap.isolated && change.event && from > gap.from)) continue;
       spans.push({ ...change, from, until: gap.from },
         { state: 'unrecorded', from: Math.max(from, gap.from), until: Math.min(until, gap.until) });
       from = gap.until;
@@ -97,7 +104,8 @@ export function tracksOf(history, instances, complete, period) {
     if (service && id) trackOf({ service, id, address }).events.push(event);
   }
   for (const instance of instances) trackOf(instance).present = instance;
-  return [...tracks.values()].flatMap((track) => {
+  const isOwn = (/** @type {Track} */ { present, events }) => (present ? !isReserve(present) : !lastOf(events).reserve);
+  return [...tracks.values()].filter((track) => history.withReserves || isOwn(track)).flatMap((track) => {
     track.spans = spansOf(changesOf(track.events, track.present, complete || track.present ? gaps : []), gaps, period);
     const listed = track.spans.filter(({ state }) => !['absent', 'lost', 'unrecorded'].includes(state));
     return listed.length > 0 ? { track, came: listed[0].from, left: lastOf(listed).until } : [];

@@ -5,10 +5,11 @@
 import { h } from '../lib/dom.js';
 import { changed, here, href } from '../lib/place.js';
 import { session } from '../lib/session.js';
-import { clock, count, stopped } from '../lib/text.js';
+import { clock, count, now, stopped } from '../lib/text.js';
 import { UNREADABLE } from '../parts/events.js';
 import { icon } from '../parts/icons.js';
 import { link, note, outsideLink } from '../parts/layout.js';
+import { isUnplanned } from './downtime.js';
 import { credible } from './gaps.js';
 import { RANGES } from './load.js';
 import { mostNotable } from './summary.js';
@@ -18,9 +19,12 @@ const ROWS_MAX = 500;
 const GAPS = 3;
 const OTHER_NODES = 2;
 const MARGIN_MIN_MS = 60_000; // around an episode, where a link leads to its strips
+/** Other texts begin with a name, which keeps its case. */
+const FIRST_WORD = /^(?:it|back|version|(?:its|the) own|(?:crashing|failing) since) /;
 
 /** @type {Record<string, [Tone, string]>} tone and icon of the kinds that are not routine */
 const KINDS = {
+  outage: ['bad', 'down'], failover: ['bad', 'changed'], failback: ['good', 'up'],
   flapping: ['bad', 'changed'], crashed: ['bad', 'unreachable'], down: ['bad', 'down'], lost: ['bad', 'gone'],
   'failures on host': ['bad', 'host'], late: ['warn', 'late'], 'preservation began': ['warn', 'preserved'],
   'node lost': ['warn', 'unreachable'], 'node shut down': ['paused', 'gone'], 'rolling restart': ['paused', 'changed'],
@@ -32,11 +36,13 @@ const KINDS = {
 const capitalized = (text) => text[0].toUpperCase() + text.slice(1);
 
 /** @param {Episode} episode @param {string} range @param {boolean} parted whether problems come first */
-function entry({ from, until, kind, subject, text, path, problem, broken }, range, parted) {
+function entry({ from, until, kind, subject, text, path, problem, broken, open, downtime }, range, parted) {
   const [usual, shape] = KINDS[kind] ?? ['quiet', kind === 'deregistered' ? 'removed' : 'added'];
-  const tone = broken ? 'bad' : problem && usual === 'paused' ? 'warn' : usual;
+  let tone = broken ? 'bad' : problem && usual === 'paused' ? 'warn' : usual;
+  if (downtime && tone === 'bad' && !(downtime.outages > 0 && isUnplanned(downtime))) tone = 'warn';
+  const lasts = downtime && open;
   const margin = Math.max(MARGIN_MIN_MS, (until - from) / 4);
-  const [start, end] = [from - margin, until + margin].map((time) => new Date(time).toISOString());
+  const [start, end] = [from - margin, (lasts ? now() : until) + margin].map((time) => new Date(time).toISOString());
   const target = path.length === 0
     ? href(['events'], { since: start, until: end })
     : href(path, path.length > 1 ? { range, from: start, until: end } : {});
@@ -45,10 +51,10 @@ function entry({ from, until, kind, subject, text, path, problem, broken }, rang
     h('time', null, clock(from)),
     h('span.mark', null, icon(shape)),
     h('div', null,
-      h('p.lead', null, h('b', null, capitalized(kind)), ' ',
+      h('p.lead', null, h('b', null, kind === 'late' ? 'Not responding' : capitalized(kind)), ' ',
         link(target, subject),
-        until - from >= 1000 && h('span.port', null, ` until ${clock(until)}`)),
-      h('p.why', null, stopped(text.replace(/^(?:it|back|version|a(?= deployment)) /, capitalized)))));
+        (lasts || until - from >= 1000) && h('span.port', null, ` until ${lasts ? 'now' : clock(until)}`)),
+      h('p.why', { class: downtime && problem && 'outage' }, stopped(text.replace(FIRST_WORD, capitalized)))));
 }
 
 /** @param {History} history */
@@ -63,10 +69,15 @@ export function rangeChips({ range }) {
 /** The console may ask only the node that serves it, so it cannot fill a gap itself. @param {History} history */
 function gapsSentence({ gaps, since }) {
   const notable = credible(gaps).filter((gap) => gap.notable && gap.until > since);
-  const times = notable.slice(-GAPS)
-    .map(({ from, until }) => `from ${clock(from)} to ${clock(Math.ceil(until / 1000) * 1000)}`).join(', ');
+  const timesOf = (/** @type {boolean} */ isolated) => {
+    const own = notable.filter((gap) => gap.isolated === isolated);
+    return own.slice(-GAPS).map(({ from, until }) => `from ${clock(from)} to ${clock(Math.ceil(until / 1000) * 1000)}`)
+      .join(', ') + (own.length > GAPS ? ', and at earlier times' : '');
+  };
+  const [away, cutOff] = [timesOf(false), timesOf(true)];
   const others = session.otherNodes.slice(0, OTHER_NODES).map((url) => [' or ', outsideLink(`${url}/ui/`)]);
-  return times && [`This node recorded nothing ${times}${notable.length > GAPS ? ', and at earlier times' : ''}. `,
+  return notable.length > 0 && [away && `This node recorded nothing ${away}. `,
+    cutOff && `This node was cut off from the others ${cutOff}, so some events may be missing. `,
     'For that, see ', h('code', null, 'muster history'), others, '. '];
 }
 
@@ -82,8 +93,10 @@ export function story(history) {
   const offer = (/** @type {string | null} */ other, /** @type {string} */ text) =>
     [link(changed({ episodes: other }), text), '. '];
   const gaps = gapsSentence(history);
+  const hidesReserves = !history.withReserves && history.events.some(({ reserve }) => reserve);
   const nothing = view === 'problems' ? 'No problem is recorded'
-    : gaps || previous ? 'Nothing is recorded' : 'Nothing has come, failed or left';
+    : gaps || previous ? 'Nothing is recorded'
+      : `${hidesReserves ? 'No own instance' : 'Nothing'} has come, failed or left`;
   return [
     shown.length > 0 && h('ol.story', null, shown.map((one) => entry(one, range, view !== 'all'))),
     note(offered === summary

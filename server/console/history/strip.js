@@ -6,14 +6,15 @@ import { session } from '../lib/session.js';
 import { clock, duration } from '../lib/text.js';
 import { eventSentence } from '../parts/events.js';
 import { badge } from '../parts/layout.js';
-import { stateOf, STATES, whySentences } from '../parts/states.js';
-import { coarse } from './spans.js';
+import { STATES, whySentences } from '../parts/states.js';
+import { coarse, presentState } from './spans.js';
 
 const COLUMNS = 200; // a strip has at most twice as many spans
 
 /** @type {Record<string, Look>} */
 export const SPAN_LOOKS = {
   ...STATES,
+  not_responding: { tone: 'bad', icon: 'late', word: 'Not responding' },
   absent: { tone: 'quiet', icon: 'gone', word: 'Absent' },
   lost: { tone: 'bad', icon: 'gone', word: 'Absent after a failure' },
   unrecorded: { tone: 'quiet', icon: 'info', word: 'Not recorded' },
@@ -27,8 +28,8 @@ export const shareOf = ({ from, until }, time) => Math.round(((time - from) / (u
 
 /** @param {Track} track @param {Span} span @param {boolean} lasts whether it is the present state */
 function causeOf({ present }, { state, event, merged }, lasts) {
-  if (state === 'unrecorded') return 'This node was away, or could not store its events. Another node may know more.';
-  const current = lasts && present && stateOf(present) === state && present.why.length > 0 && whySentences(present);
+  if (state === 'unrecorded') return 'This node was away or cut off, or lost its events. Another node may know more.';
+  const current = lasts && present && presentState(present) === state && present.why[0] && whySentences(present);
   return [merged && `The worst of ${merged} short states. `, current || (event && eventSentence(event))];
 }
 

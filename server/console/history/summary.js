@@ -1,14 +1,18 @@
 // Makes a history short enough for one screen.
 /** @import {Episode} from './bursts.js' */
 import { count } from '../lib/text.js';
-import { burstsOf, fewNames, inOrder, isOfRegistry, PAUSE_MS } from './bursts.js';
+import { burstsOf, fewNames, inOrder, isOfRegistry, isOutage, PAUSE_MS } from './bursts.js';
+import { downtimesText, isUnplanned, patternOf, sumOf } from './downtime.js';
 
 // Episodes of more services than this are folded into one line. Problems and new versions have the higher limit.
 const UNFOLDED_ROUTINE_MAX = 3;
 const UNFOLDED_NOTABLE_MAX = 5;
+const LEADING_OUTAGES_MAX = 5; // so many get a line before any other problem does
 
 /** @param {Episode} episode */
 const bringsVersion = ({ kind, previous }) => kind === 'deployment' && Boolean(previous);
+/** @param {Episode} line */
+const partOf = (line) => (isOutage(line) ? 0 : line.problem ? 1 : 2);
 /** @param {Episode[]} group */
 const subjectsOf = (group) => [...new Set(group.map(({ subject }) => subject))];
 
@@ -35,19 +39,25 @@ function lineOfMany(group) {
   const line = folded(group, ofHosts ? 'on' : 'of');
   if (bringsVersion(line)) line.text += ', with new versions';
   if (line.problem && line.kind !== 'drained') line.text += line.open ? '; not all are up again' : '; up again';
+  if (line.kind === 'failback') {
+    line.text = `the own instances of ${fewNames(subjectsOf(group))} have taken over from their reserves`;
+  } else if (line.downtime) {
+    const parts = group.flatMap(({ subject, downtime }) => (downtime ? { subject, downtime } : []));
+    Object.assign(line, { text: downtimesText(parts), downtime: sumOf(parts.map(({ downtime }) => downtime)) });
+  }
   return { ...line, subject: count(subjectsOf(group).length, ofHosts ? 'host' : 'service'), path: [] };
 }
 
 /** Leaves out the episodes that are part of another, and folds what has happened to a host or to many services into
- * one line, which has no path. Problems come first, and within both parts the oldest.
+ * one line, which has no path. Outages come first, then other problems, then routine; within each part the oldest.
  * @param {Episode[]} episodes @returns {Episode[]} */
 export function summaryOf(episodes) {
   const standsAlone = (/** @type {Episode} */ one) => one.broken || isOfRegistry(one);
   const lines = episodes.filter(standsAlone);
   const foldable = episodes.filter((one) => !standsAlone(one) && !one.detail);
   const rest = foldable.filter(({ host }) => !host);
-  const keyOf = (/** @type {Episode} */ one) =>
-    [one.kind, Boolean(one.open), bringsVersion(one), one.remark].join('\n');
+  const keyOf = (/** @type {Episode} */ one) => [one.kind, Boolean(one.open), bringsVersion(one), one.remark,
+    one.downtime && one.kind !== 'failback' && patternOf(one.downtime)].join('\n');
   for (const group of burstsOf(foldable.filter(({ host }) => host), PAUSE_MS, (one) => `${one.host}\n${keyOf(one)}`)) {
     const [{ host = '' }] = group;
     if (subjectsOf(group).length === 1) rest.push(...group);
@@ -61,25 +71,28 @@ export function summaryOf(episodes) {
     ...line,
     text: line.text + (line.kind === 'drained' && line.open ? '; no end is recorded' : '') +
       (line.inGap ? ' (events may be missing)' : ''),
-  })).sort((a, b) => Number(!a.problem) - Number(!b.problem) || inOrder(a, b));
+  })).sort((a, b) => partOf(a) - partOf(b) || inOrder(a, b));
 }
 
 /** @param {Episode} line */
 function rankOf(line) {
+  if (line.problem && line.downtime && isUnplanned(line.downtime)) return line.open ? -2 : -1;
   if (line.broken) return 0;
   if (line.problem) return line.open ? 1 : 2;
   if (bringsVersion(line)) return 3;
   return ['registered', 'deregistered'].includes(line.kind) ? 5 : 4;
 }
 
-/** Keeps the lines of a summary that matter most, in their order. Each kind of problem gets a line before any gets a
- * second. @param {Episode[]} lines @param {number} max */
+/** Keeps the lines of a summary that matter most, in their order. After a few outages, each kind of problem gets a
+ * line before any gets a second. @param {Episode[]} lines @param {number} max */
 export function mostNotable(lines, max) {
-  const turns = new Map();
+  const turns = new Map([['outage', 1 - LEADING_OUTAGES_MAX]]);
   const claims = [...lines].reverse().sort((a, b) => rankOf(a) - rankOf(b)).map((line) => {
     if (!line.problem) return { line, turn: lines.length };
-    turns.set(line.kind, (turns.get(line.kind) ?? -1) + 1);
-    return { line, turn: turns.get(line.kind) };
+    const kind = isOutage(line) ? 'outage' : line.kind;
+    const turn = turns.get(kind) ?? 0;
+    turns.set(kind, turn + 1);
+    return { line, turn };
   });
   const kept = new Set(claims.sort((a, b) => a.turn - b.turn).slice(0, max).map(({ line }) => line));
   return lines.filter((line) => kept.has(line));

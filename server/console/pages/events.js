@@ -1,9 +1,9 @@
 /** @import {EventPage} from '../lib/documents.js' */
 import { field } from '../actions/dialog.js';
-import { hasStatus, messageOf, read } from '../lib/api.js';
+import { hasStatus, messageOf } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { changed, href } from '../lib/place.js';
-import { CAUSES, eventPager, timeline } from '../parts/events.js';
+import { CAUSES, eventPager, readEvents, timeline } from '../parts/events.js';
 import { callout, heading, link } from '../parts/layout.js';
 
 const TEXTS = { service: 'Service', id: 'Id', address: 'Address or network', host: 'Host', by: 'By' };
@@ -41,7 +41,7 @@ function filterForm(query) {
 export async function events({ query }) {
   const filters = Object.fromEntries(FILTERS.map((name) => [name, query[name]]));
   /** @type {EventPage | string} a wrong filter must leave the form on the page */
-  const page = await read('events', { ...filters, before: query.before, order: 'newest', limit: 100, absent: 'true' })
+  const page = await readEvents({ ...filters, before: query.before, order: 'newest', limit: 100 })
     .catch((error) => (hasStatus(error, 400) ? messageOf(error) : Promise.reject(error)));
   const view = () => [
     heading({

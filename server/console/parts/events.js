@@ -2,9 +2,10 @@
 /** @import {EventPage, RegistryEvent} from '../lib/documents.js' */
 /** @import {Tone} from './layout.js' */
 import { isAhead } from '../history/gaps.js';
+import { hasStatus, read } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { instanceText, serviceText } from '../lib/names.js';
-import { instanceHref } from '../lib/place.js';
+import { instanceHref, serviceHref } from '../lib/place.js';
 import { at, moment, sentence } from '../lib/text.js';
 import { icon } from './icons.js';
 import { link, note, pager } from './layout.js';
@@ -33,7 +34,21 @@ export const CAUSES = {
   node_back: ['good', 'up', 'Node back'],
   node_joined: ['good', 'added', 'Node joined'],
   node_started: ['good', 'starting', 'Node started'],
+  outage_began: ['bad', 'down', 'Outage began'],
+  outage_ended: ['good', 'up', 'Outage ended'],
+  failover_began: ['warn', 'changed', 'Failover'],
+  failover_ended: ['good', 'changed', 'Failback'],
 };
+
+export const OUTAGE_CAUSES = ['outage_began', 'outage_ended', 'failover_began', 'failover_ended'];
+
+/** Whether an outage or a failover of a service begins or ends with it. @param {RegistryEvent} event */
+export const isOutageEvent = ({ cause }) => OUTAGE_CAUSES.includes(cause);
+
+/** Also asks for the events that a node sends only on request. Behind a load balancer, a node of 0.6.0 may respond.
+ * @param {import('../lib/place.js').Query} query @returns {Promise<EventPage>} */
+export const readEvents = (query) => read('events', { ...query, absent: 'true', outages: 'true' })
+  .catch((error) => (hasStatus(error, 400) ? read('events', { ...query, absent: 'true' }) : Promise.reject(error)));
 
 /** What a partial page of events means. */
 export const UNREADABLE = 'The node cannot read its stored events at the moment, so older ones are missing.';
@@ -42,8 +57,12 @@ export const UNREADABLE = 'The node cannot read its stored events at the moment,
 export const isCrash = ({ finding }) => finding === 'crashed';
 
 /** Whether callers get an instance although it shows no sign of life. @param {RegistryEvent} event */
-export const failsOpen = ({ cause, finding, old_status: before, new_status: after }) =>
+const failsOpen = ({ cause, finding, old_status: before, new_status: after }) =>
   cause === 'check_failing' || (finding === 'no_response' && before === 'DOWN' && after === 'UP');
+
+/** @param {RegistryEvent} event */
+export const recovers = (event) =>
+  event.cause === 'check_passing' || (event.new_status === 'UP' && event.old_status !== 'UP' && !failsOpen(event));
 
 /** Whether it has left for an unknown cause: while the node was away, or for one of a later release.
  * @param {RegistryEvent} event */
@@ -61,6 +80,8 @@ export const failureRemark = ({ remark }) => remark ?? '';
 export function lookOfEvent(event) {
   if (isCrash(event)) return ['bad', 'unreachable', 'Crashed'];
   if (isUnexplained(event) && ['expired', 'unknown'].includes(event.cause)) return ['quiet', 'removed', 'Removed'];
+  if (event.finding === 'reserve_lost') return ['bad', 'down', 'Reserve lost'];
+  if (event.cause === 'outage_ended' && event.finding) return ['quiet', 'removed', 'Outage ended'];
   const reported = event.cause === 'changed' && event.new_status === 'DOWN' && event.old_status !== 'DOWN';
   const words = event.cause[0].toUpperCase() + event.cause.slice(1).replaceAll('_', ' ');
   return CAUSES[reported ? 'unreachable' : event.cause] ?? ['quiet', 'info', words];
@@ -99,6 +120,8 @@ function detailsOf(event, brief) {
     cause === 'expired' && !isUnexplained(event) &&
       (event.old_status === 'DOWN' ? 'It was down, and its lease ran out. ' : 'No heartbeats. '),
     reason && (drain ? [quoted(reason), '. '] : `${sentence(reason)} `),
+    event.served_by && `The reserve ${event.served_by} gets calls. `,
+    event.began_at && ['It began at ', at(event.began_at), '. '],
     event.away_since && ['Away since ', at(event.away_since), '. '],
     until && ['Until ', at(until), '. '],
     by ? ['By ', h('b', null, by), node && ` at node ${node}`, '.'] : node && `At node ${node}.`,
@@ -129,9 +152,12 @@ export function departureSentence(events) {
 function entry(event, { named = true, brief = false }) {
   const { service, id = event.absent_id } = event;
   const [tone, shape, words] = lookOfEvent(event);
+  const { name = '' } = event;
   const subject = service && id
-    ? named && link(instanceHref({ service, id }), instanceText({ service, id }))
-    : event.cause.startsWith('node_') ? event.name : scopeText(event);
+    ? [named && link(instanceHref({ service, id }), instanceText({ service, id })),
+      event.reserve && h('span.port', null, ' (reserve)')]
+    : isOutageEvent(event) ? link(serviceHref(name), serviceText(name))
+      : event.cause.startsWith('node_') ? name : scopeText(event);
   return h(`li.${tone}`, { key: `${event.number} ${event.at}` },
     at(event.at),
     h('span.mark', null, icon(shape)),

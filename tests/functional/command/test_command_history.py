@@ -91,7 +91,8 @@ class PlainWords(CommandTest):
         self.nodes = url(next(scenes).node)
         self.soon(lambda: self.assertRegex(
             self.muster("why", "orders").stdout,
-            r"Status +UP \(late\)\nWhy +late: .*callers still get it until [\w :]+ \(in 1[45]m\w*\), because too few"))
+            r"Status +UP \(late\)\n"
+            r"Why +not responding: .*callers still get it until [\w :]+ \(in 1[45]m\w*\), because too few"))
         self.assertNotIn("_", self.muster("why", "orders").stdout)
 
     def test_each_instance_is_counted_once_and_wait_names_the_drain(self):

@@ -2,6 +2,7 @@
 """Goal: the CLI and the console tell the same history, and claim nothing about what they could not read.
 Method: stand-ins serve the scenarios of histories.py. The console's modules run in Node."""
 import json
+import re
 import shutil
 import subprocess
 import sys
@@ -14,9 +15,11 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import histories
 import musterd
+import outage_histories
 from event_node import EventNode
 from histories import AHEAD, at, blips, comes, crashes, event, gap, leaves, lines_of, marked_lines_of
 from muster_command import CommandTest, binary, closed_url
+from outage_histories import NOBODY, began, ended, failover, outage
 
 HERE = Path(__file__).resolve().parent
 UNREADABLE = "cannot read its stored events"
@@ -44,7 +47,7 @@ class BothReaders:
 
     def test_the_summary_has_problems_first_and_folds_the_rest(self):
         node = self.serve()
-        for name, (node.events, node.gaps, expected) in histories.SUMMARIES.items():
+        for name, (node.events, node.gaps, expected) in (histories.SUMMARIES | outage_histories.SUMMARIES).items():
             with self.subTest(name):
                 self.assertEqual(marked_lines_of(self.history()["summary"]), expected)
 
@@ -54,6 +57,32 @@ class BothReaders:
         for line in histories.KEPT_IN_CROWD:
             self.assertIn(line.partition(": ")[2][1:25], text)
         self.assertRegex(text, r"\d+ more problems")
+
+    def test_outages_keep_their_lines_in_a_crowd_of_later_problems(self):
+        outages = [one for number in range(5) for one in outage(400 * number, 400 * number + 9, service=f"out{number}")]
+        self.serve([*outages, *histories.CROWDED])
+        self.assertEqual(len(re.findall(r"out\d.*?was out for 9\s?s", self.text(), re.DOTALL)), 5)
+        self.assertRegex(self.text(), "(?i)not responding +db")
+
+    def test_an_outage_that_began_before_the_period_is_told_whole(self):
+        early = -13 * 3600
+        self.serve([*outage(early - 90, early - 60), began(early), began(early, service="t"),
+                    began(early, "deregistered", service="job"), ended(0, early, service="t"),
+                    ended(5, early, "forgotten", service="job")], kept_since=at(2 * early))
+        self.assertEqual([line.replace("1d1h", "25h") for line in lines_of(self.history()["summary"])], [
+            "outage s: it has been out for 25h, because its instances failed; nobody has served its callers",
+            f"outage t: it was out for 13h, because its instances failed; {NOBODY}"])
+
+    def test_a_node_of_0_6_has_no_outages_but_all_else(self):
+        node = self.serve([*blips(0), event(9, None, "drained", None, None, absent_id="b")], kept_since=at(-AHEAD))
+        node.is_of_0_6 = True
+        self.assertEqual([one["kind"] for one in self.history()["episodes"]], ["crashed", "drained"])
+
+    def test_a_node_that_was_cut_off_keeps_its_events_and_says_that_some_may_be_missing(self):
+        self.serve(blips(120), [gap(100, 200, "isolated")])
+        text = self.text()
+        self.assertRegex(text, "(?si)crashed.*was cut off from the others from .* so some events may be missing")
+        self.assertNotIn("recorded nothing", text)
 
     def test_a_search_that_fails_is_repeated_and_one_that_stops_early_is_continued(self):
         node = self.serve(BURIED)
@@ -109,6 +138,11 @@ class Console(BothReaders, unittest.TestCase):
             "a": {"versions": "1", "states": ["up", "absent"]}, "b": {"versions": "2", "states": ["absent", "up"]},
             "c": {"versions": "1 → 2", "states": ["up", "up"]}, "d": {"versions": "", "states": ["absent", "up"]}})
 
+    def test_a_reserve_has_no_strip_and_an_isolation_hides_only_what_the_node_has_not_seen(self):
+        self.serve([comes(0, "r", reserve=True), *blips(120)], [gap(100, 200, "isolated")])
+        self.assertEqual({name: strip["states"] for name, strip in self.history()["strips"].items()},
+                         {"a": ["up", "unrecorded", "down", "up"]})
+
 
 class Command(BothReaders, CommandTest):
     def history(self, *words):
@@ -134,6 +168,46 @@ class Command(BothReaders, CommandTest):
         self.assertEqual(self.text("--all").count("by alice"), 17)
         (loop,) = [one for one in self.history("payments")["episodes"] if one["kind"] == "flapping"]
         self.assertEqual((loop["previous_version"], loop["version"], loop["problem"]), ("3.1.0", "3.2.0", True))
+
+    def test_outages_have_fields_for_scripts(self):
+        self.serve([*outage(0, 10, "evicted"), *failover(100, 130), began(0, "no_response", service="t")])
+        fields = "kind", "times", "seconds", "reserve_seconds", "cause", "served_by", "open"
+        episodes = self.history("--until", at(600))["episodes"]
+        self.assertEqual([tuple(one.get(name, "-") for name in fields) for one in episodes], [
+            ("failover", 2, 40, 30, "failed", "west", False), ("outage", 1, 600, 0, "no_response", None, True),
+            ("failback", "-", "-", "-", "-", "west", "-")])
+
+    def test_reserves_are_shown_on_request(self):
+        node = self.serve([comes(9, "r", reserve=True)])
+        self.assertRegex(self.text("s"), "(?s)No own instance.*Add --reserves")
+        node.events = [leaves(0, "a"), *node.events]
+        self.assertNotIn("reserve", self.text())
+        self.assertEqual(lines_of(self.history("--reserves")["episodes"]),
+                         ["deregistered s: a", "registered s (reserve): r"])
+
+    def test_events_name_the_causes_of_services_and_mark_reserves(self):
+        self.serve([comes(0, "r", reserve=True), *failover(5, 9)])
+        self.assertRegex(self.muster("events").stdout,
+                         "registered +s +r +- +reserve; as UP\n.*outage began +s .*\n"
+                         ".*failover +s .*the reserve west gets calls\n"
+                         ".*outage ended +s .*it began at.*\n.*failback +s")
+        self.assertEqual((self.numbers(), self.numbers("--cause", "outage_began")), ([1, 3, 5], [2]))
+
+    def test_another_node_replaces_what_a_node_has_believed_while_it_was_cut_off(self):
+        peer = self.enterContext(EventNode([*blips(120), *outage(120, 125)], name="n2"))
+        believed = [histories.node(103, "n2", "unreachable", 100), histories.node(200, "n2", "back"),
+                    event(110, "d", "check_failing", "UP", "UP", service="db"),
+                    *outage(110, 201, "no_response", service="db"), *blips(150, name="near", service="t")]
+        self.serve(believed, [gap(100, 200, "isolated")], peers=[peer.url])
+        found = self.history()
+        self.assertEqual([line.partition(":")[0] for line in lines_of(found["episodes"])],
+                         ["node lost n1", "crashed s", "outage s", "crashed t"])
+        self.assertEqual((found["gaps"], found["filled"]), ([], [{**gap(100, 200, "isolated"), "url": peer.url}]))
+
+    def test_a_young_cluster_lacks_nothing_unless_a_node_cannot_be_asked(self):
+        nodes = [self.enterContext(EventNode([comes(0, "a")], name=name)).url for name in ("n1", "n2")]
+        self.assertEqual(self.muster("history", "--nodes", ",".join(nodes)).stderr, "")
+        self.assertIn("may have earlier events", self.text("--nodes", f"{nodes[0]},{closed_url()}"))
 
     def test_a_period_has_ages_or_times(self):
         self.serve([comes(second, f"a{second}") for second in (0, 3600, 7200)])

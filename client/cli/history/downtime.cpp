@@ -1,0 +1,174 @@
+#include "client/cli/history/downtime.hpp"
+
+#include <algorithm>
+#include <array>
+#include <functional>
+#include <map>
+#include <utility>
+
+#include "client/cli/duration.hpp"
+#include "client/cli/history/rules.hpp"
+
+namespace muster::cli::history {
+namespace {
+
+/// A part of a downtime that is shorter than this is not mentioned beside a longer one.
+constexpr std::chrono::seconds mentioned_min{1};
+constexpr std::size_t services_named_max = 20;
+
+std::string length_text(Downtime::Length length) {
+  return length < mentioned_min ? "less than a second" : duration_text(length);
+}
+
+std::string reserve_text(const Downtime& one) {
+  return one.reserves.empty() ? "a reserve" : "the reserve " + served_by(one);
+}
+
+std::string state_text(const Downtime& one) {
+  return one.outages > 0 ? "out" : "on " + reserve_text(one);
+}
+
+/// `whose` is `its` or `their`.
+std::string because_text(const Downtime& one, const std::string& whose) {
+  constexpr std::array<std::pair<std::string_view, std::string_view>, 9> predicates{{
+      {"failed", "failed"},
+      {"evicted", "were evicted"},
+      {"no_response", "did not respond"},
+      {"preserved", "sent no heartbeats"},
+      {"reported_down", "reported DOWN"},
+      {"drained", "were drained or out of service"},
+      {"deregistered", "were deregistered"},
+      {"starting", "were starting"},
+      {"too_few", "were too few"},
+  }};
+  const std::string instances = whose + (one.failovers > 0 ? " own instances" : " instances");
+  if (one.causes.size() == 1 && one.causes.front() == "too_few") return ", because too few of " + instances + " worked";
+  std::vector<std::string> known;
+  for (const auto& [cause, predicate] : predicates)
+    if (std::ranges::find(one.causes, cause) != one.causes.end()) known.emplace_back(predicate);
+  return known.empty() ? ", for an unknown cause" : ", because " + instances + " " + joined(known, " or ");
+}
+
+/// Who served the callers during the outages. Lengths mean nothing if they are the sums of several services.
+std::string callers_text(const Downtime& one, const std::string& whose, bool with_lengths) {
+  const Downtime::Length longest = std::max({one.on_reserve, one.on_silent, one.unserved});
+  std::vector<std::string> parts;
+  const auto add = [&](Downtime::Length length, const std::string& text, const std::string& end) {
+    if (length == Downtime::Length::zero() || (length < mentioned_min && length < longest)) return;
+    const std::string part = " for " + (with_lengths ? length_text(length) : "a time");
+    parts.push_back(text + (one.out - length < mentioned_min ? end : part));
+  };
+  const std::string served = (one.is_out ? " has served " : " served ") + whose + " callers";
+  const bool gets_silent = one.is_out && !one.has_lost_silent && one.out - one.on_silent < mentioned_min;
+  add(one.on_reserve, reserve_text(one) + served, "");
+  add(one.on_silent, gets_silent ? "callers still get the silent instances" : "callers still got the silent instances",
+      one.has_lost_silent ? " until these were removed" : "");
+  add(one.unserved, "nobody" + served, "");
+  return joined(parts, "; ");
+}
+
+}  // namespace
+
+bool is_planned(std::string_view cause) {
+  return is_one_of(cause, {"drained", "deregistered", "starting"});
+}
+
+void Downtime::add_cause(std::string_view cause) {
+  std::erase(causes, cause);
+  if (!cause.empty()) causes.push_back(cause);
+}
+
+void Downtime::add_reserve(std::string_view name) {
+  if (!name.empty() && std::ranges::find(reserves, name) == reserves.end()) reserves.push_back(name);
+}
+
+bool Downtime::is_failure() const {
+  return causes.empty() || !std::ranges::all_of(causes, is_planned);
+}
+
+unsigned Downtime::pattern() const {
+  unsigned bits = 0;
+  for (const bool bit :
+       {outages > 0, is_out, is_failure(), on_silent > unserved, has_lost_reserve, abandoned_as.empty()})
+    bits = 2 * bits + (bit ? 1 : 0);
+  return bits;
+}
+
+std::string served_by(const Downtime& downtime) {
+  return few_names(
+      downtime.reserves, [](std::string_view name) { return name; }, std::identity());
+}
+
+std::string downtime_text(const Downtime& downtime) {
+  const bool lasts = downtime.outages > 0 ? downtime.is_out : downtime.is_on_reserve;
+  const std::string length = length_text(downtime.length());
+  std::string amount = (downtime.is_rough ? " for at most " : " for ") + length;
+  if (downtime.times() > 1) {
+    amount = " " + counted(downtime.times(), "time") + (downtime.is_rough ? ", for about " : ", for ") + length +
+             " in all" + (lasts ? ", and still is" : "");
+  }
+  std::vector<std::string> parts{
+      (lasts ? "it has been " : "it was ") + state_text(downtime) + amount + because_text(downtime, "its"),
+      callers_text(downtime, "its", /*with_lengths=*/true)};
+  const bool still_shares = downtime.is_on_reserve && !downtime.is_out;
+  if (downtime.outages > 0 && (still_shares || downtime.shared >= mentioned_min)) {
+    parts.push_back((still_shares ? "it has also been on " : "it was also on ") + reserve_text(downtime) + " for " +
+                    length_text(downtime.shared) + ", while too few of its own instances worked");
+  }
+  if (downtime.has_lost_reserve) parts.emplace_back("the reserve was lost meanwhile");
+  if (!downtime.abandoned_as.empty())
+    parts.push_back("no instance returned, and it was " + std::string(downtime.abandoned_as));
+  return joined(parts, "; ");
+}
+
+std::string failback_text(const Downtime& downtime) {
+  return "its own instances have taken over from " + reserve_text(downtime);
+}
+
+Downtime sum_of(const std::vector<ServiceDowntime>& parts) {
+  Downtime sum = *parts.front().downtime;
+  for (const ServiceDowntime& part : std::span(parts).subspan(1)) {
+    const Downtime& one = *part.downtime;
+    for (const auto count : {&Downtime::outages, &Downtime::failovers}) sum.*count += one.*count;
+    for (const auto length :
+         {&Downtime::out, &Downtime::on_reserve, &Downtime::on_silent, &Downtime::unserved, &Downtime::shared})
+      sum.*length += one.*length;
+    for (const std::string_view cause : one.causes) sum.add_cause(cause);
+    for (const std::string_view name : one.reserves) sum.add_reserve(name);
+    sum.has_lost_silent = sum.has_lost_silent || one.has_lost_silent;
+  }
+  return sum;
+}
+
+std::string downtime_text(const std::vector<ServiceDowntime>& parts) {
+  struct Total {
+    Downtime::Length length = {};
+    std::int64_t times = 0;
+  };
+  std::map<std::string_view, Total> by_service;
+  for (const auto& [service, downtime] : parts) {
+    by_service[service].length += downtime->length();
+    by_service[service].times += downtime->times();
+  }
+  std::vector<std::pair<std::string_view, Total>> totals(by_service.begin(), by_service.end());
+  std::ranges::stable_sort(totals, std::greater(), [](const auto& one) { return one.second.length; });
+  std::vector<std::string> named;
+  for (const auto& [service, total] : std::span(totals).first(std::min(totals.size(), services_named_max))) {
+    named.push_back(std::string(service) + " (" + (total.times > 1 ? counted(total.times, "time") + ", " : "") +
+                    length_text(total.length) + ")");
+  }
+  std::string names = joined(named);
+  if (totals.size() > named.size()) {
+    names += " and " + std::to_string(totals.size() - named.size()) + " more (up to " +
+             length_text(totals[named.size()].second.length) + ")";
+  }
+  const Downtime sum = sum_of(parts);
+  const bool lasts = sum.outages > 0 ? sum.is_out : sum.is_on_reserve;
+  return joined(
+      {names + (lasts ? " are still " : " were ") + state_text(sum) + because_text(sum, "their"),
+       callers_text(sum, "their", /*with_lengths=*/false), sum.has_lost_reserve ? "the reserve was lost meanwhile" : "",
+       sum.abandoned_as.empty() ? "" : "no instance returned"},
+      "; ");
+}
+
+}  // namespace muster::cli::history

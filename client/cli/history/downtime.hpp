@@ -1,0 +1,60 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+// What the outages and failovers of one line of the history add up to, and the sentences that tell it.
+namespace muster::cli::history {
+
+struct Downtime {
+  using Length = std::chrono::milliseconds;
+
+  std::int64_t outages = 0;
+  std::int64_t failovers = 0;
+  Length out = {};         ///< without an own instance that worked
+  Length on_reserve = {};  ///< the part of `out` in which a reserve got the calls
+  Length on_silent = {};   ///< the part in which callers got instances that showed no sign of life
+  Length unserved = {};    ///< the part in which callers got nothing
+  Length shared = {};      ///< on a reserve, but not out
+  /// The nodes' findings about the outages, or without any about the failovers. The latest comes last.
+  std::vector<std::string_view> causes = {};
+  std::vector<std::string_view> reserves = {};
+  std::string_view abandoned_as = {};  ///< `retired` or `forgotten`, if no instance has returned
+  bool is_out = false;                 ///< still
+  bool is_on_reserve = false;          ///< still
+  bool is_rough = false;               ///< the node was away for a part of the time
+  bool has_lost_reserve = false;
+  bool has_lost_silent = false;  ///< callers stopped getting a silent instance before the outage ended
+
+  void add_cause(std::string_view cause);
+  void add_reserve(std::string_view name);
+  /// How often and how long it was out, or without an outage, on a reserve.
+  std::int64_t times() const { return outages > 0 ? outages : failovers; }
+  Length length() const { return outages > 0 ? out : shared; }
+  /// Whether it was not brought about on purpose, as by a drain or a deregistration.
+  bool is_failure() const;
+  /// Equal for the downtimes that one sentence can tell together.
+  unsigned pattern() const;
+};
+
+bool is_planned(std::string_view cause);
+/// The names of the reserves.
+std::string served_by(const Downtime& downtime);
+/// `it was out for 40s, because its instances failed; nobody served its callers`.
+std::string downtime_text(const Downtime& downtime);
+std::string failback_text(const Downtime& downtime);
+
+struct ServiceDowntime {
+  std::string_view service = {};
+  const Downtime* downtime = nullptr;
+};
+
+/// All must have the same pattern.
+Downtime sum_of(const std::vector<ServiceDowntime>& parts);
+/// `db (4m), mail (40s) were out, because their instances failed; nobody served their callers`.
+std::string downtime_text(const std::vector<ServiceDowntime>& parts);
+
+}  // namespace muster::cli::history

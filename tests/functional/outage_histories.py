@@ -1,0 +1,127 @@
+"""Outages and failovers of services, with the summaries that `muster history` and the console must make of them."""
+from histories import REFUSED, at, blips, comes, event, gap, leaves
+
+Event = dict[str, object]
+NOBODY = "nobody served its callers"
+WEST = "the reserve west served its callers"
+FAILBACK = "failback s: its own instances have taken over from the reserve west"
+
+
+def began(second: float, finding: str = "failed", service: str = "s", served_by: str = "") -> Event:
+    """Of a failover if `served_by` is given, and otherwise of an outage."""
+    return {"at": at(second), "kind": "service", "name": service, "finding": finding,
+            **({"cause": "failover_began", "served_by": served_by} if served_by else {"cause": "outage_began"})}
+
+
+def ended(second: float, since: float | None, finding: str = "", service: str = "s", what: str = "outage") -> Event:
+    return {"at": at(second), "kind": "service", "name": service, "cause": f"{what}_ended",
+            **({} if since is None else {"began_at": at(since)}), **({"finding": finding} if finding else {})}
+
+
+def outage(start: float, end: float, finding: str = "failed", service: str = "s") -> list[Event]:
+    return [began(start, finding, service), ended(end, start, service=service)]
+
+
+def on_reserve(start: float, end: float, finding: str = "too_few", ending: str = "", service: str = "s") -> list[Event]:
+    return [began(start, finding, service, "west"), ended(end, start, ending, service, "failover")]
+
+
+def failover(start: float, end: float, finding: str = "failed", service: str = "s") -> list[Event]:
+    return in_order(*outage(start, end, finding, service), *on_reserve(start, end, finding, service=service))
+
+
+def in_order(*events: Event) -> list[Event]:
+    return sorted(events, key=lambda one: str(one["at"]))
+
+
+# The events, the node's gaps, and the lines of the summary. A problem begins with "!".
+SUMMARIES = {
+    "an outage comes before the failure that has caused it": (
+        [*blips(0), *outage(1, 5)], [],
+        [f"! outage s: it was out for 4s, because its instances failed; {NOBODY}",
+         f"! crashed s: a: {REFUSED}; up again after 5s"]),
+    "a run of outages is one line, and a pause of over an hour ends it": (
+        [*(one for start in range(0, 800, 100) for one in outage(start, start + 20)), *outage(900, 920, "evicted"),
+         *outage(4600, 4600, "drained")], [],
+        [f"! outage s: it was out 9 times, for 3m in all, because its instances failed or were evicted; {NOBODY}",
+         "! outage s: it was out for less than a second, because its instances were drained or out of service"]),
+    "a hang": (
+        outage(0, 240, "no_response"), [],
+        [("! outage s: it was out for 4m, because its instances did not respond; callers still got the silent "
+          "instances")]),
+    "a hang that outlasts its instances": (
+        [began(0, "no_response"), event(900, "a", "unreachable", "UP", "DOWN", reason="silent")], [],
+        [("! outage s: it has been out for 12h, because its instances did not respond; callers still got the silent "
+          "instances until these were removed"), "! down s: a: silent; no recovery is recorded"]),
+    "a run that goes on": (
+        [*outage(0, 5), began(5)], [],
+        [("! outage s: it has been out 2 times, for 12h in all, and still is, because its instances failed; nobody has "
+          "served its callers")]),
+    "a failover is one line with its outage, and the copies make no deployment": (
+        [comes(0, "r1", reserve=True), *blips(1, 10, 20, name="r1", reserve=True), leaves(30, "a"),
+         *failover(30, 50, "deregistered")], [],
+        [f"! failover s: it was out for 20s, because its own instances were deregistered; {WEST}", "deregistered s: a",
+         FAILBACK]),
+    "a run of failovers has one failback": (
+        [*failover(0, 20), *failover(60, 80)], [],
+        [f"! failover s: it was out 2 times, for 40s in all, because its own instances failed; {WEST}", FAILBACK]),
+    "a reserve that is lost": (
+        in_order(*outage(0, 50), *on_reserve(0, 20, "failed", "reserve_lost")), [],
+        [(f"! failover s: it was out for 50s, because its own instances failed; {WEST} for 20s; {NOBODY} for 30s; "
+          "the reserve was lost meanwhile")]),
+    "a reserve that comes hours late": (
+        in_order(*outage(0, 10800), *on_reserve(7200, 10800, "failed")), [],
+        [f"! failover s: it was out for 3h, because its own instances failed; {WEST} for 1h; {NOBODY} for 2h",
+         FAILBACK]),
+    "a partial failover is no outage": (
+        on_reserve(0, 300), [],
+        ["! failover s: it was on the reserve west for 5m, because too few of its own instances worked", FAILBACK]),
+    "a partial failover around an outage": (
+        in_order(*on_reserve(0, 50), *outage(10, 30)), [],
+        [(f"! failover s: it was out for 20s, because its own instances failed; {WEST}; it was also on the reserve "
+          "west for 30s, while too few of its own instances worked"), FAILBACK]),
+    "a failover that lasts": (
+        [began(0), began(0, served_by="west")], [],
+        [("! failover s: it has been out for 12h, because its own instances failed; the reserve west has served its "
+          "callers")]),
+    "ends without their beginnings": (
+        [ended(30, 0), ended(30, 0, what="failover"), ended(30, 10, service="t")], [],
+        ["! failover s: it was out for 30s, for an unknown cause; a reserve served its callers",
+         "! outage t: it was out for 20s, for an unknown cause",
+         "failback s: its own instances have taken over from a reserve"]),
+    "repeated beginnings and ends": (
+        [began(0), began(10, "starting"), ended(30, 10), ended(31, 0)], [],
+        [f"! outage s: it was out for 30s, because its instances failed; {NOBODY}"]),
+    "an end that the node has missed does not join two outages": (
+        [began(0), comes(50, "a"), *outage(5000, 5010)], [gap(20, 60)],
+        [f"! outage s: it was out for at most 50s, because its instances failed; {NOBODY} (events may be missing)",
+         f"! outage s: it was out for 10s, because its instances failed; {NOBODY}",
+         "registered s: a (events may be missing)"]),
+    "a service that was taken away on purpose had no outage, also if it reported DOWN first": (
+        [event(0, "a", "changed", "UP", "DOWN"), began(0, "reported_down"), leaves(3, "a", "DOWN"),
+         began(0, "deregistered", service="t"), ended(90, 0, "retired"), ended(90, 0, "forgotten", service="t")], [],
+        ["deregistered s: a"]),
+    "one that had failed had one": (
+        [began(0), ended(600, 0, "retired")], [],
+        [(f"! outage s: it was out for 10m, because its instances failed; {NOBODY}; no instance returned, and it was "
+          "retired")]),
+    "a service that has moved to its reserve for good": (
+        [began(0, "deregistered"), began(0, "deregistered", served_by="west"), ended(600, 0, "retired")], [],
+        [("failover s: it was on the reserve west for 10m, because its own instances were deregistered; no instance "
+          "returned, and it was retired")]),
+    "the first own instance of a service is no end of a failover": (
+        [ended(0, None, "no_own", what="failover")], [],
+        ["failback s: its own instances have taken over from a reserve"]),
+    "many services that are out together are named, the longest first": (
+        in_order(*(one for number in range(22) for one in outage(0, 50 - number, service=f"s{number}")),
+                 *outage(55, 58, service="s0"), *outage(0, 9, "no_response", service="db")), [],
+        [("! outage 22 services: s0 (2 times, 53s), " + ", ".join(f"s{at} ({50 - at}s)" for at in range(1, 20))
+          + " and 2 more (up to 30s) were out, because their instances failed; nobody served their callers"),
+         ("! outage db: it was out for 9s, because its instances did not respond; callers still got the silent "
+          "instances")]),
+    "so are many that fail over": (
+        in_order(*(one for name in "abcdef" for one in failover(0, 20, service=name))), [],
+        [("! failover 6 services: a (20s), b (20s), c (20s), d (20s), e (20s), f (20s) were out, because their own "
+          "instances failed; the reserve west served their callers"),
+         "failback 6 services: the own instances of a, b, c and 3 more have taken over from their reserves"]),
+}
