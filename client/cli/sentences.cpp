@@ -209,7 +209,7 @@ std::string details_of(const Document& event) {
   if (event["absent_id"]) parts.emplace_back("while it was not registered");
   parts.push_back(event["reason"].text());
   if (event["served_by"]) parts.push_back("the reserve " + event["served_by"].text() + " gets calls");
-  if (event["began_at"]) parts.push_back("it began at " + event_time_text(event["began_at"]));
+  if (event["began_at"]) parts.push_back("began at " + event_time_text(event["began_at"]));
   if (event["away_since"]) parts.push_back("away since " + event_time_text(event["away_since"]));
   if (event["until"]) parts.push_back("until " + event_time_text(event["until"]));
   std::string details = joined(parts, "; ");

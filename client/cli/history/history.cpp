@@ -117,7 +117,8 @@ void note_what_is_missing(const Coverage& coverage, const Episodes& episodes, bo
       break;
     case Coverage::Shortfall::not_kept:
       if (is_json) break;
-      if (!knows_other_nodes) note("this node has no earlier events; another node may, so name it in --nodes too");
+      if (!knows_other_nodes && coverage.has_joined_late)
+        note("this node has no earlier events; another node may, so name it in --nodes too");
       if (!coverage.unanswered.empty()) note(coverage.unanswered + " may have earlier events, but could not be asked");
       break;
     case Coverage::Shortfall::unreadable:

@@ -107,6 +107,8 @@ void HistoryReader::read_own_events() {
   }
   own_node_ = pages.page()["node"].text();
   const std::optional<Moment> kept_since = pages.has_more() ? std::nullopt : pages.kept_since();
+  coverage_.has_joined_late =
+      std::ranges::any_of(events_.of_instances, [&](const InstanceEvent& one) { return one.from < kept_since; });
   order_appended(events_.of_instances, 0, kept_since);
   order_appended(events_.of_outages, 0, kept_since);
   order_appended(events_.of_registry, 0, kept_since);

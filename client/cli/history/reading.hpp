@@ -24,8 +24,9 @@ struct Coverage {
   Moment since = {};
   std::optional<Moment> until = {};
   Shortfall shortfall = Shortfall::none;
-  Gaps of_node = {};  ///< as the node that was asked has named them
-  Gaps gaps = {};     ///< what remains of those
+  bool has_joined_late = false;  ///< the node has learned of changes in the period that precede its own record
+  Gaps of_node = {};             ///< as the node that was asked has named them
+  Gaps gaps = {};                ///< what remains of those
   std::vector<Filled> filled = {};
   std::string unanswered = {};  ///< a node that the user has named, and that could not be asked
 };

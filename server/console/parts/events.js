@@ -121,7 +121,7 @@ function detailsOf(event, brief) {
       (event.old_status === 'DOWN' ? 'It was down, and its lease ran out. ' : 'No heartbeats. '),
     reason && (drain ? [quoted(reason), '. '] : `${sentence(reason)} `),
     event.served_by && `The reserve ${event.served_by} gets calls. `,
-    event.began_at && ['It began at ', at(event.began_at), '. '],
+    event.began_at && [`The ${cause === 'outage_ended' ? 'outage' : 'failover'} began at `, at(event.began_at), '. '],
     event.away_since && ['Away since ', at(event.away_since), '. '],
     until && ['Until ', at(until), '. '],
     by ? ['By ', h('b', null, by), node && ` at node ${node}`, '.'] : node && `At node ${node}.`,

@@ -190,7 +190,7 @@ class Command(BothReaders, CommandTest):
         self.assertRegex(self.muster("events").stdout,
                          "registered +s +r +- +reserve; as UP\n.*outage began +s .*\n"
                          ".*failover +s .*the reserve west gets calls\n"
-                         ".*outage ended +s .*it began at.*\n.*failback +s")
+                         ".*outage ended +s .*began at.*\n.*failback +s")
         self.assertEqual((self.numbers(), self.numbers("--cause", "outage_began")), ([1, 3, 5], [2]))
 
     def test_another_node_replaces_what_a_node_has_believed_while_it_was_cut_off(self):
@@ -206,7 +206,8 @@ class Command(BothReaders, CommandTest):
 
     def test_a_young_cluster_lacks_nothing_unless_a_node_cannot_be_asked(self):
         nodes = [self.enterContext(EventNode([comes(0, "a")], name=name)).url for name in ("n1", "n2")]
-        self.assertEqual(self.muster("history", "--nodes", ",".join(nodes)).stderr, "")
+        for named in nodes[0], ",".join(nodes):
+            self.assertEqual(self.muster("history", "--nodes", named).stderr, "")
         self.assertIn("may have earlier events", self.text("--nodes", f"{nodes[0]},{closed_url()}"))
 
     def test_a_period_has_ages_or_times(self):
