@@ -193,7 +193,7 @@ bool EventPrinter::print_new() {
   if (page["next"]) after_ = page["next"].number();
   const std::vector<Document> events = page["events"].items();
   print(events);
-  return std::ssize(events) == history::page_events_max;
+  return std::ssize(events) >= history::page_events_max;
 }
 
 /// Remembers the event.

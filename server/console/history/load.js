@@ -53,7 +53,7 @@ async function readPages(query, known) {
   /** @type {EventPage} */
   const fresh = await readEvents({ ...query, after: known?.next });
   if (!known) return [null, [fresh], previousOf(fresh, fresh.next + 1)];
-  if (numberingOf(fresh) !== known.numbering || fresh.dropped || fresh.partial || fresh.events.length === PAGE) {
+  if (numberingOf(fresh) !== known.numbering || fresh.dropped || fresh.partial || fresh.events.length >= PAGE) {
     return readPages(query, null);
   }
   const pages = [fresh];

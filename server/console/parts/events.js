@@ -158,7 +158,7 @@ function entry(event, { named = true, brief = false }) {
       event.reserve && h('span.port', null, ' (reserve)')]
     : isOutageEvent(event) ? link(serviceHref(name), serviceText(name))
       : event.cause.startsWith('node_') ? name : scopeText(event);
-  return h(`li.${tone}`, { key: `${event.number} ${event.at}` },
+  return h(`li.${tone}`, { key: `${event.number} ${event.at} ${event.cause}` },
     at(event.at),
     h('span.mark', null, icon(shape)),
     h('div', null, h('p.lead', null, h('b', null, words), ' ', subject), h('p.why', null, detailsOf(event, brief))));
