@@ -48,9 +48,11 @@ add_executable(muster_cli
   hosts.cpp
   main.cpp
   output.cpp
+  own_instances.cpp
   selection.cpp
   sentences.cpp
   service_names.cpp
+  service_rows.cpp
   session.cpp
   show/callers.cpp
   show/drained_hosts.cpp
@@ -64,6 +66,7 @@ add_executable(muster_cli
   show/run_with_input.cpp
   show/states.cpp
   show/status.cpp
+  show/troubled_services.cpp
   show/troubles.cpp
   show/unusable_nodes.cpp
   show/wait.cpp

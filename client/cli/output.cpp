@@ -34,7 +34,8 @@ std::string_view colour_of(std::string_view title, std::string_view cell) {
   if (!is_one_of(title, {"STATUS", "HEALTH", "STATE", "REGISTRY", "RESULT"}) || cell == "-" || cell == "ended")
     return "";
   if (is_one_of(cell, {"UP", "ok", "ready", "equal", "done", "connected", "musterd"})) return "32";
-  return is_one_of(cell, {"DOWN", "down", "gone", "unreachable", "isolated", "failed", "unavailable", "refused"})
+  return is_one_of(cell, {"DOWN", "down", "gone", "unreachable", "isolated", "failed", "unavailable", "refused",
+                          "failed over", "not responding"})
              ? "31"
              : "33";
 }
@@ -73,6 +74,11 @@ void flush_output() {
   if (std::fflush(stdout) != 0) output_failed();
 }
 
+bool is_for_people() {
+  static const bool is_terminal = isatty(STDOUT_FILENO) == 1;
+  return is_terminal;
+}
+
 void end_if_output_is_closed() {
   pollfd output{.fd = STDOUT_FILENO, .events = 0, .revents = 0};
   if (poll(&output, 1, 0) == 1 && (output.revents & (POLLERR | POLLHUP)) != 0) end_quietly();
@@ -82,6 +88,10 @@ void Table::add(std::vector<std::string> cells) {
   cells.resize(rows_.front().size());
   for (std::string& cell : cells) cell = escaped(cell);
   rows_.push_back(std::move(cells));
+}
+
+void Table::remove_column(std::size_t index) {
+  for (auto& row : rows_) row.erase(row.begin() + static_cast<std::ptrdiff_t>(index));
 }
 
 void Table::print() {

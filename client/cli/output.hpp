@@ -17,6 +17,9 @@ void print_json(const Document& document);
 /// Only for the program's own text, which is not escaped.
 void print_own(std::string_view text);
 void flush_output();
+/// Whether standard output is a terminal. Scripts read tables from pipes, so there the cells keep the values of the
+/// API.
+bool is_for_people();
 /// For commands that may print nothing for hours.
 void end_if_output_is_closed();
 
@@ -27,6 +30,8 @@ class Table {
   explicit Table(std::vector<std::string> titles) : rows_{std::move(titles)} {}
   void add(std::vector<std::string> cells);
   bool empty() const { return rows_.size() == 1; }
+  /// Leaves a column out. Call it before print().
+  void remove_column(std::size_t index);
   /// Prints the rows that were added since the last call, and before the first of them the titles. Columns never
   /// become narrower, so that the rows of later calls are aligned too.
   void print();

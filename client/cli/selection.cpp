@@ -3,6 +3,7 @@
 #include <set>
 
 #include "client/cli/hosts.hpp"
+#include "client/cli/terminal_text.hpp"
 
 namespace muster::cli {
 
@@ -58,7 +59,7 @@ Selected read_selection(Session& session, const Arguments& arguments,
       if (arguments.has("--host")) on_hosts.insert(key_of(instance));
       take(instance);
     }
-    for (const auto& [name, counts] : page["services"].members()) selected.services[name] = counts;
+    for (const auto& [name, counts] : page["services"].members()) selected.services[name] = counts.with("name", name);
     if (arguments.has("SERVICE")) selected.doubt = doubt_in(page, arguments.text("SERVICE"));
   });
   // Nodes of 0.2.0 do not find these themselves.
@@ -68,7 +69,7 @@ Selected read_selection(Session& session, const Arguments& arguments,
       const bool has_name = !instance["host_name"].is(instance["address"].text());
       if (!has_name && on_hosts.insert(key_of(instance)).second) take(instance);
     }
-    for (const auto& [name, counts] : page["services"].members()) selected.services[name] = counts;
+    for (const auto& [name, counts] : page["services"].members()) selected.services[name] = counts.with("name", name);
   });
   return selected;
 }
@@ -83,6 +84,28 @@ Selected select_for_write(Session& session, const Arguments& arguments) {
   warn_of_partial_hosts(session, selection_query(arguments), instances);
   selected.instances = std::move(instances);
   return selected;
+}
+
+std::vector<Document> leave_out_reserves(Session& session, const Arguments& arguments, Selected& selected) {
+  std::vector<Document> reserves;
+  if (names_reserves(arguments)) return reserves;
+  std::map<std::string, bool> counts_reserves;
+  std::vector<Document> own;
+  for (const Document& instance : selected.instances) {
+    const std::string name = instance["service"].text();
+    if (is_reserve(instance) && !counts_reserves.contains(name))
+      counts_reserves[name] = has_only_reserves(session, selected.services[name]);
+    (is_reserve(instance) && !counts_reserves[name] ? reserves : own).push_back(instance);
+  }
+  selected.instances = std::move(own);
+  return reserves;
+}
+
+void keep_own_instances(Session& session, const Arguments& arguments, Selected& selected) {
+  if (leave_out_reserves(session, arguments, selected).empty()) return;
+  if (selected.instances.empty())
+    throw Failure(exit_failed, "only reserves match; nothing was changed. Add --with-reserves to include them");
+  note("the reserve is left out; --with-reserves includes it");
 }
 
 }  // namespace muster::cli

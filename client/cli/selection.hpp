@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "client/cli/own_instances.hpp"
 #include "client/cli/session.hpp"
-#include "proto/model/ascii.hpp"
 
 namespace muster::cli {
 
@@ -18,7 +18,7 @@ Admin::Query selection_query(const Arguments& arguments);
 
 struct Selected {
   std::vector<Document> instances = {};
-  std::map<std::string, Document> services = {};  ///< The counts of the whole service, by name.
+  std::map<std::string, Document> services = {};  ///< The row of each service, by its name.
   std::string doubt = {};                         ///< Not empty if the selection names a service that does not exist.
 };
 
@@ -30,6 +30,13 @@ Selected read_selection(Session& session, const Arguments& arguments, const std:
 /// may cover only a part of a host.
 Selected select_for_write(Session& session, const Arguments& arguments);
 
+/// Removes the reserves from the selection, unless the user names them, or their service has only reserves. So whoever
+/// drains a whole service lets its reserve step in. Returns those that were removed.
+std::vector<Document> leave_out_reserves(Session& session, const Arguments& arguments, Selected& selected);
+
+/// The same for commands that need something to change. It tells the user, and throws a Failure if nothing is left.
+void keep_own_instances(Session& session, const Arguments& arguments, Selected& selected);
+
 /// Tells instances apart.
 inline std::string key_of(const Document& instance) {
   return instance["service"].text() + "/" + instance["id"].text();
@@ -37,11 +44,6 @@ inline std::string key_of(const Document& instance) {
 
 inline bool is_drained(const Document& instance) {
   return instance["override"]["value"].is("OUT_OF_SERVICE");
-}
-
-inline bool is_reserve(const Document& instance) {
-  const std::string rank = model::to_lower(instance["metadata"]["muster-reserve"].text());
-  return rank == "true" || rank == "last";
 }
 
 /// Whether muster-sync has written the instance, which then reports the status of its original.

@@ -1,11 +1,10 @@
 #include "client/cli/times.hpp"
 
-#include <unistd.h>
-
 #include <array>
 #include <ctime>
 
 #include "client/cli/duration.hpp"
+#include "client/cli/output.hpp"
 #include "proto/v1/json_writer.hpp"
 #include "proto/v1/read_time.hpp"
 
@@ -44,8 +43,7 @@ std::string zone_text() {
 }
 
 std::string event_time_text(const Document& time) {
-  static const bool is_terminal = isatty(STDOUT_FILENO) == 1;
-  const auto moment = is_terminal ? moment_of(time) : std::nullopt;
+  const auto moment = is_for_people() ? moment_of(time) : std::nullopt;
   return moment ? clock_text(*moment) : time.text();
 }
 

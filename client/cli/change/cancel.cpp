@@ -1,7 +1,9 @@
 #include "client/cli/change/batch.hpp"
 #include "client/cli/change/commands.hpp"
+#include "client/cli/own_instances.hpp"
 #include "client/cli/sentences.hpp"
 #include "client/cli/service_names.hpp"
+#include "client/cli/service_rows.hpp"
 #include "client/cli/terminal_text.hpp"
 #include "client/cli/wording.hpp"
 
@@ -16,9 +18,10 @@ constexpr const char* after_a_cancel =
 std::string refusal_to_cancel(Session& session, const Document& instance) {
   if (!instance["status"].is("UP")) return "";
   const std::string service = instance["service"].text();
-  const Document page = session.read(session.admin().instances({{"service", service}, {"limit", "0"}}));
-  if (page["counts"]["statuses"]["UP"].number() > 1) return "";
+  const Document row = read_service_row(session, service);
+  if (!loses_last_up(row, is_reserve(instance) ? 0 : 1, is_reserve(instance) ? 1 : 0)) return "";
   return "this would leave no instance UP in " + shown_service(service) +
+         (row["reserves"] && !is_reserve(instance) ? " (apart from its reserve)" : "") +
          "; nothing was changed. Add --force to deregister all the same";
 }
 

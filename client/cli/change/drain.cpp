@@ -1,5 +1,4 @@
 #include <algorithm>
-#include <array>
 #include <iterator>
 #include <set>
 
@@ -18,29 +17,25 @@ namespace {
 
 /// Returns the services that would lose their last instance that is UP.
 std::vector<std::string> services_left_without(const Selected& selected) {
-  std::map<std::string, std::int64_t> lost;
-  std::set<std::string> loses_reserve;
+  struct Loss {
+    std::int64_t own_up = 0;
+    std::int64_t reserves_up = 0;
+    std::int64_t reserves = 0;
+  };
+  std::map<std::string, Loss> losses;
   for (const Document& instance : selected.instances) {
-    if (instance["status"].is("UP")) ++lost[instance["service"].text()];
-    if (is_reserve(instance)) loses_reserve.insert(instance["service"].text());
+    Loss& loss = losses[instance["service"].text()];
+    if (instance["status"].is("UP")) ++(is_reserve(instance) ? loss.reserves_up : loss.own_up);
+    if (is_reserve(instance)) ++loss.reserves;
   }
   std::vector<std::string> names;
-  for (const auto& [name, counts] : selected.services) {
-    if (!lost.contains(name) || lost[name] < counts["statuses"]["UP"].number()) continue;
-    names.push_back(shown_service(name) + (counts["reserves"]["idle"].number() > 0 && !loses_reserve.contains(name)
-                                               ? " (apart from its reserve)"
-                                               : ""));
+  for (const auto& [name, service] : selected.services) {
+    const Loss loss = losses[name];
+    if (!loses_last_up(service, loss.own_up, loss.reserves_up)) continue;
+    const std::int64_t reserves = service["reserves"]["idle"].number() + service["reserves"]["in_use"].number();
+    names.push_back(shown_service(name) + (reserves > loss.reserves ? " (apart from its reserve)" : ""));
   }
   return names;
-}
-
-/// Whoever drains a whole service wants its reserve to step in.
-void leave_out_reserves(const Arguments& arguments, Selected& selected) {
-  const auto narrows = [&](const char* name) { return arguments.has(name); };
-  if (std::ranges::any_of(std::array{"ID", "--address", "--host", "--zone", "--meta"}, narrows)) return;
-  if (std::ranges::all_of(selected.instances, is_reserve)) return;
-  if (std::erase_if(selected.instances, is_reserve) > 0)
-    note("the reserve is left out; to drain it too, select it with --meta muster-reserve=true");
 }
 
 /// Says which instances keep their override, and throws a Failure if callers still get one of them.
@@ -103,7 +98,7 @@ int run_drain(const Arguments& arguments) {
   Selected selected =
       drain.owner.empty() ? select_for_write(session, arguments) : select_with_absent(session, arguments);
   if (selected.instances.empty()) nothing_selected(session, arguments);
-  leave_out_reserves(arguments, selected);
+  keep_own_instances(session, arguments, selected);
   std::vector<Document> kept;
   if (drain.owner.empty() && !arguments.has("--replace") && !arguments.has("ID")) {
     const auto has_override = [](const Document& instance) { return bool(drain_of(instance, "")); };
@@ -151,6 +146,7 @@ Command drain_command() {
                {.name = "--by", .value = "NAME", .help = "Your name, shown beside that of the token"},
                {.name = "--force", .help = "Drain even the last instance that is UP"},
                {.name = "--replace", .help = "Replace earlier drains and overrides that have no owner"},
+               with_reserves_parameter(),
                dry_run_parameter()}),
           .examples = {"muster drain --address 10.0.0.7 --owner hosts --reason 'kernel update' --for 30m",
                        "muster drain orders o1 --reason 'deploy 42' --dry-run"},

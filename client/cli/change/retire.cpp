@@ -42,9 +42,10 @@ Command retire_command() {
   return {.name = "retire",
           .summary = "End the alert about a service or a node that is gone for good",
           .description =
-              "Without this, the alert lasts for a day. A service must have no instances. A node must be stopped, and "
+              "Without this, the alert lasts for a day. A service must have no instances, or only reserves. A node "
+              "must be stopped, and "
               "removed from cluster.peers.",
-          .parameters = {{.name = "SERVICE", .help = "A service without instances"},
+          .parameters = {{.name = "SERVICE", .help = "A service without own instances"},
                          {.name = "--node",
                           .value = "ADDRESS",
                           .help = "A node, as `muster status` or the alert names it"}},

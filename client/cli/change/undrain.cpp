@@ -98,6 +98,16 @@ std::vector<Document> select_possibly_drained(Session& session, Arguments argume
   return {};
 }
 
+/// Whoever selects drains, and not only instances, means those of reserves too.
+std::vector<Document> select_to_undrain(Session& session, const Arguments& arguments) {
+  Selected selected = select_for_write(session, arguments);
+  const bool selects_drains =
+      arguments.has("--drained") || arguments.has("--status") || arguments.has("--owner") || arguments.has("--reason");
+  if (!selects_drains && std::ranges::any_of(leave_out_reserves(session, arguments, selected), is_drained))
+    note("the reserve stays drained; --with-reserves includes it");
+  return selected.instances;
+}
+
 /// Lets the node choose the drains by their owner and reason.
 Result<Admin::Response> end_meant_drains(Session& session, const std::string& service, const std::string& id,
                                          const Arguments& arguments) {
@@ -126,7 +136,7 @@ int run_undrain(const Arguments& arguments) {
   };
   // The absent ones are read before and after, so that none is missed that leaves or returns meanwhile.
   SelectedAbsent absent = select_absent(session, arguments);
-  std::vector<Document> rows = select_for_write(session, arguments).instances;
+  std::vector<Document> rows = select_to_undrain(session, arguments);
   for (const Document& row : select_absent(session, arguments).rows) absent.rows.push_back(row);
   std::set<std::string> seen;
   for (const Document& row : rows) seen.insert(key_of(row));
@@ -185,6 +195,7 @@ Command undrain_command() {
       .parameters = with_selection({{.name = "--owner", .value = "NAME", .help = "Only drains of this owner"},
                                     {.name = "--reason", .value = "TEXT", .help = "Only drains with this reason"},
                                     {.name = "--force", .help = "End the drains even if their reasons differ"},
+                                    with_reserves_parameter(),
                                     dry_run_parameter()}),
       .examples = {"muster undrain --address 10.0.0.7 --owner hosts", "muster undrain orders o1"},
       .run = run_undrain};

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <cstdlib>
 #include <map>
 #include <set>
@@ -63,10 +64,15 @@ std::vector<std::string> services_left_weightless(Session& session, const Argume
   }
   std::vector<std::string> names;
   for (const auto& service : zeroed) {
+    // A reserve that gets calls does not make up for the last own instance.
+    const bool needs_own = std::ranges::any_of(selected.instances, [&](const Document& one) {
+      return one["service"].is(service.first) && gets_calls(one) && !is_reserve(one);
+    });
     bool has_other = served.contains(service.first);
     session.read_pages("/v1/instances", {{"service", service.first}, {"status", "UP"}}, [&](const Document& page) {
       for (const Document& one : page["instances"].items()) {
-        has_other = has_other || (gets_calls(one) && !service.second.contains(one["id"].text()));
+        has_other = has_other ||
+                    (gets_calls(one) && !service.second.contains(one["id"].text()) && !(needs_own && is_reserve(one)));
       }
     });
     if (!has_other) names.push_back(shown_service(service.first));
@@ -79,8 +85,9 @@ int run_weight(const Arguments& typed) {
   const auto weight = arguments.number("N", 0, 10'000);
   Session session(arguments);
   refuse_id_as_weight(session, arguments);
-  const Selected selected = select_for_write(session, arguments);
+  Selected selected = select_for_write(session, arguments);
   if (selected.instances.empty()) nothing_selected(session, arguments);
+  keep_own_instances(session, arguments, selected);
   const std::string emptied =
       arguments.has("--force") ? "" : first_of(services_left_weightless(session, arguments, selected));
   const auto write = [&](const std::string& service, const std::string& id) {
@@ -116,6 +123,7 @@ Command weight_command() {
                {.name = "--reset", .help = "Instead of N: go back to the registered weight"},
                {.name = "--force",
                 .help = "Go on even if no instance that is UP keeps a weight above 0, or N is also an id"},
+               with_reserves_parameter(),
                dry_run_parameter()}),
           .examples = {"muster weight orders o1 10", "muster weight orders --meta version=2 --reset"},
           .run = run_weight};

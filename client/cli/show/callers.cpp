@@ -1,9 +1,13 @@
 #include "client/cli/show/callers.hpp"
 
+#include <algorithm>
+#include <map>
+#include <set>
 #include <vector>
 
 #include "client/cli/output.hpp"
 #include "client/cli/service_names.hpp"
+#include "client/cli/service_rows.hpp"
 #include "client/cli/wording.hpp"
 
 namespace muster::cli {
@@ -14,14 +18,25 @@ Document ask_for_calls(Session& session, const Admin::Query& query) {
   return response ? Document::parse(response->body) : Document();
 }
 
-/// "shop, cart; perhaps mail (a guess by address); unnamed clients at 10.0.0.9"
-std::string call_ends_text(const Document& ends) {
+/// `failed over`, `down and flapping`. Empty if the service is in no trouble.
+std::string trouble_of(const Document& service) {
+  const std::string state = state_of_service(service);
+  return joined({is_one_of(state, {"ok", "reduced"}) ? "" : state, service["flapping"] ? "flapping" : ""}, " and ");
+}
+
+/// "db (down), cart; perhaps mail (a guess by address); unnamed clients at 10.0.0.9". Those in trouble come first.
+std::string call_ends_text(const Document& ends, const std::vector<Document>& troubled = {}) {
+  std::map<std::string, std::string> marks;
+  for (const Document& service : troubled) marks[service["name"].text()] = " (" + trouble_of(service) + ")";
+  std::vector<Document> ordered = ends.items();
+  std::ranges::stable_partition(ordered, [&](const Document& end) { return marks.contains(end["service"].text()); });
   std::vector<std::string> named, guessed, addresses;
-  for (const Document& end : ends.items()) {
-    if (!end["service"])
+  for (const Document& end : ordered) {
+    const std::string name = end["service"].text();
+    if (name.empty())
       addresses.push_back(end["address"].text());
     else
-      (end["guess"] ? guessed : named).push_back(shown_service(end["service"].text()));
+      (end["guess"] ? guessed : named).push_back(shown_service(name) + marks[name]);
   }
   return joined({first_of(named), guessed.empty() ? "" : "perhaps " + first_of(guessed) + " (a guess by address)",
                  addresses.empty() ? "" : "unnamed clients at " + first_of(addresses)},
@@ -58,7 +73,23 @@ Document read_calls(Session& session, const std::string& service) {
   return ask_for_calls(session, {{"service", service}, {"limit", "1000"}});
 }
 
-void print_calls(Session& session, const Document& calls) {
+std::vector<Document> read_troubled_callees(Session& session, const Document& calls) {
+  std::vector<std::string> names;
+  for (const Document& end : calls["calls"].items()) names.push_back(end["service"].text());
+  std::vector<Document> rows = read_service_rows(session, names);
+  std::erase_if(rows, [](const Document& service) { return trouble_of(service).empty(); });
+  return rows;
+}
+
+std::int64_t count_callers(Session& session, const std::string& service) {
+  const Document calls = ask_for_calls(session, {{"service", service}, {"direction", "incoming"}, {"limit", "1000"}});
+  std::set<std::string> callers;
+  for (const Document& end : calls["called_by"].items())
+    callers.insert(end["service"] && !end["guess"] ? end["service"].text() : "/" + end["address"].text());
+  return std::ssize(callers);
+}
+
+void print_calls(Session& session, const Document& calls, const std::vector<Document>& troubled_callees) {
   if (!calls) return;
   Table table({"", ""});
   if (calls["called_by"].items().empty())
@@ -66,7 +97,7 @@ void print_calls(Session& session, const Document& calls) {
   else
     table.add({lacks_working_instance(session, calls["service"].text()) ? "Affects" : "Called by",
                call_ends_text(calls["called_by"])});
-  if (!calls["calls"].items().empty()) table.add({"Calls", call_ends_text(calls["calls"])});
+  if (!calls["calls"].items().empty()) table.add({"Calls", call_ends_text(calls["calls"], troubled_callees)});
   for (const Document& unknown : calls["unknown_names"].items()) table.add({"Mistake?", unknown_name_text(unknown)});
   table.add({"Not seen", unseen_callers_text(calls)});
   table.print();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -13,8 +14,14 @@ namespace muster::cli {
 /// The callers of a service, and what it calls. Null if the node does not tell.
 Document read_calls(Session& session, const std::string& service);
 
+/// The rows of the services that it calls and that are in trouble.
+std::vector<Document> read_troubled_callees(Session& session, const Document& calls);
+
 /// Prints those, and which callers cannot be seen. If the service has no working instance, its callers are "affected".
-void print_calls(Session& session, const Document& calls);
+void print_calls(Session& session, const Document& calls, const std::vector<Document>& troubled_callees);
+
+/// How many callers of the service are seen. All guesses for one address count as one.
+std::int64_t count_callers(Session& session, const std::string& service);
 
 /// Prints a line with the callers of a service, if some are seen and it has no working instance.
 void print_affected_callers(Session& session, const std::string& service);

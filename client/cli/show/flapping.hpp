@@ -7,7 +7,7 @@
 // Instances that fail again and again. The nodes decide which do: see `flapping` in GET /v1/alerts.
 namespace muster::cli {
 
-/// `3.1.0 → 3.2.0; crashing since 02:14:07, 13 times, last 40s ago`. The console has the same words.
+/// `3.1.0 → 3.2.0; crashing since 02:14:07, 13 times, last 40s ago`.
 std::string flapping_text(const Document& flapping);
 
 /// Names the service's worst instance among `all`, and says how it flaps. Empty if none does.

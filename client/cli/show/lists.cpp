@@ -5,6 +5,7 @@
 #include "client/cli/selection.hpp"
 #include "client/cli/sentences.hpp"
 #include "client/cli/service_names.hpp"
+#include "client/cli/service_rows.hpp"
 #include "client/cli/show/commands.hpp"
 #include "client/cli/show/states.hpp"
 #include "client/cli/terminal_text.hpp"
@@ -14,6 +15,17 @@
 
 namespace muster::cli {
 namespace {
+
+/// `2 up, 1 down, 1 flapping, 3 reserves`. It begins with the state, if the cell HEALTH does not tell that.
+std::string states_cell(Session& session, const Document& service) {
+  const StateCounts own = count_own_states(session, service);
+  const std::int64_t reserves = service["instances"].number() - own.total();
+  const std::string state = state_of_service(service);
+  return joined({state == health_cell(service) ? "" : state,
+                 joined({own.text(), service["flapping"] ? service["flapping"].text() + " flapping" : "",
+                         service["own"] && reserves > 0 ? counted(reserves, "reserve") : ""})},
+                ": ");
+}
 
 int show_services(const Arguments& arguments) {
   Session session(arguments);
@@ -35,12 +47,12 @@ int show_services(const Arguments& arguments) {
   const bool grouped =
       std::ranges::any_of(services, [](const Document& one) { return !nacos_parts(one["name"].text()).empty(); });
   Table table({grouped ? "[NAMESPACE/GROUP/]SERVICE" : "SERVICE", "HEALTH", "INSTANCES", "STATES"});
-  for (const Document& one : services) {
-    const std::string name = one["name"].text();
-    table.add({shown_service(name), one["health"].text(), one["instances"].text(),
-               joined({count_states(session, one, {{"service", name}}).text(),
-                       one["flapping"] ? one["flapping"].text() + " flapping" : ""})});
-  }
+  std::ranges::stable_partition(services, [](const Document& one) {
+    return one["state"] || is_one_of(one["health"].text(), {"down", "gone"});
+  });
+  for (const Document& one : services)
+    table.add(
+        {shown_service(one["name"].text()), health_cell(one), one["instances"].text(), states_cell(session, one)});
   table.print();
   return exit_done;
 }
@@ -48,7 +60,9 @@ int show_services(const Arguments& arguments) {
 /// Keeps only the text of each row: the documents of 100,000 instances would take hundreds of megabytes.
 int show_instances(const Arguments& arguments) {
   Session session(arguments);
-  Table table({"SERVICE", "ID", "ADDRESS", "ZONE", "WEIGHT", "STATUS", "WHY"});
+  Table table({"SERVICE", "ID", "ADDRESS", "ZONE", "WEIGHT", "VERSION", "STATUS", "WHY"});
+  constexpr std::size_t version_column = 5;
+  bool has_versions = false;
   std::string rows;
   const Selected selected = read_selection(session, arguments, [&](const Document& one) {
     if (session.json()) {
@@ -57,7 +71,8 @@ int show_instances(const Arguments& arguments) {
     }
     table.add({shown_service(one["service"].text()), one["id"].text(), endpoint_of(one), one["zone"].text("-"),
                one["metadata"]["weight"].text("100") + (one["metadata_overrides"]["weight"] ? "*" : ""),
-               one["status"].text(), reason_of(one)});
+               one["metadata"]["version"].text("-"), one["status"].text(), reason_of(one)});
+    has_versions = has_versions || one["metadata"]["version"];
   });
   std::vector<Document> absent;
   if (arguments.has("--drained")) {
@@ -80,9 +95,10 @@ int show_instances(const Arguments& arguments) {
     return exit_done;
   }
   for (const Document& one : absent) {
-    table.add({shown_service(one["service"].text()), one["id"].text(), "-", "-", "-", "not registered",
+    table.add({shown_service(one["service"].text()), one["id"].text(), "-", "-", "-", "-", "not registered",
                override_text(one["override"])});
   }
+  if (!has_versions || !is_for_people()) table.remove_column(version_column);
   table.print();
   return exit_done;
 }
@@ -152,11 +168,11 @@ Command instances_command() {
           .description =
               "An instance must match all that you name, and one value of an option that you repeat. A star "
               "marks a weight that overrides the registered one. --drained also lists the drains of instances that are "
-              "not registered now.",
+              "not registered now. On a terminal, it also shows versions.",
           .parameters = with_selection(
               {{.name = "--health",
                 .value = "HEALTH",
-                .help = "Only instances in this state; late and preserved ones count as failing",
+                .help = "Only instances in this state; late, preserved and not responding ones are failing",
                 .repeats = true,
                 .choices = {"failing", "paused", "ok"}},
                {.name = "--search", .value = "TEXT", .help = "Words to find in names, addresses, zones and metadata"}}),

@@ -1,8 +1,10 @@
 #include "client/cli/show/overdue_hosts.hpp"
 
 #include <algorithm>
+#include <map>
 #include <set>
 
+#include "client/cli/own_instances.hpp"
 #include "client/cli/service_names.hpp"
 #include "client/cli/wording.hpp"
 
@@ -35,15 +37,22 @@ std::vector<Document> read_overdue_hosts(Session& session, const Document& summa
     bool has_idle_reserve = false;
     // One check that times out says nothing about its host, but nodes of 0.5.0 list that host too.
     bool is_one_check = host["instances"].number() == 1;
+    std::map<std::string, Document> services;
+    std::map<std::string, std::int64_t> own_here;
     session.read_pages("/v1/instances", {{"host", host["address"].text()}}, [&](const Document& page) {
-      for (const Document& instance : page["instances"].items()) is_one_check = is_one_check && instance["check"];
-      for (const auto& [name, service] : page["services"].members()) {
-        const std::int64_t here = service["matched_up"].number();
-        if (here == 0 || here < service["statuses"]["UP"].number()) continue;
-        emptied.insert(name);
-        has_idle_reserve = has_idle_reserve || service["reserves"]["idle"].number() > 0;
+      for (const Document& instance : page["instances"].items()) {
+        is_one_check = is_one_check && instance["check"];
+        if (instance["status"].is("UP") && !is_reserve(instance)) ++own_here[instance["service"].text()];
       }
+      for (const auto& [name, service] : page["services"].members()) services[name] = service;
     });
+    for (const auto& [name, service] : services) {
+      const std::int64_t reserves_here = service["matched_up"].number() - own_here[name];
+      if (!loses_last_up(service, own_here[name], reserves_here)) continue;
+      emptied.insert(name);
+      has_idle_reserve = has_idle_reserve || service["reserves"]["idle"].number() > 0 ||
+                         service["reserves"]["in_use"].number() > reserves_here;
+    }
     if (is_one_check) continue;
     out.push_back(host.with("last_up_of", std::vector<Document>(emptied.begin(), emptied.end()))
                       .with("has_idle_reserve", Document::boolean(has_idle_reserve)));

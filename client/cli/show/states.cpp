@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "client/cli/own_instances.hpp"
 #include "client/cli/wording.hpp"
 
 namespace muster::cli {
@@ -10,9 +11,14 @@ std::string StateCounts::text() const {
   const auto part = [](std::int64_t count, const char* word) {
     return count > 0 ? std::to_string(count) + " " + word : "";
   };
-  return joined({part(up, "up"), part(late, "late"), part(preserved, "preserved"), part(down, "down"),
-                 part(unknown, "unknown"), part(starting, "starting"), part(drained, "drained"),
-                 part(out_of_service, "out of service")});
+  return joined({part(up, "up"), part(late, "late"), part(not_responding, "not responding"),
+                 part(preserved, "preserved"), part(down, "down"), part(unknown, "unknown"), part(starting, "starting"),
+                 part(drained, "drained"), part(out_of_service, "out of service"),
+                 idle_reserves > 0 ? counted(idle_reserves, "idle reserve") : ""});
+}
+
+std::int64_t StateCounts::total() const {
+  return up + late + not_responding + preserved + down + unknown + starting + drained + out_of_service + idle_reserves;
 }
 
 StateCounts count_states(Session& session, const Document& counts, const Admin::Query& scope) {
@@ -31,12 +37,25 @@ StateCounts count_states(Session& session, const Document& counts, const Admin::
   out.late = std::min(of_up["late"].number(), statuses["UP"].number());
   out.preserved = std::min(of_up["preserved"].number(), statuses["UP"].number() - out.late);
   out.up = statuses["UP"].number() - out.late - out.preserved;
+  out.not_responding = std::min(counts["not_responding"].number(), out.late);
+  out.late -= out.not_responding;
   out.down = statuses["DOWN"].number();
   out.unknown = statuses["UNKNOWN"].number();
   out.starting = statuses["STARTING"].number();
   out.drained = std::min(of_out["drained"].number(), statuses["OUT_OF_SERVICE"].number());
-  out.out_of_service = statuses["OUT_OF_SERVICE"].number() - out.drained;
+  out.idle_reserves = std::min(counts["reserves"]["idle"].number(), statuses["OUT_OF_SERVICE"].number() - out.drained);
+  out.out_of_service = statuses["OUT_OF_SERVICE"].number() - out.drained - out.idle_reserves;
   return out;
+}
+
+StateCounts count_own_states(Session& session, const Document& service) {
+  const Admin::Query scope = own_scope(service);
+  if (!service["own"]) return count_states(session, service, scope);
+  if (own_up(service) == service["own"]["instances"].number() && service["health"].is("ok") && !service["failover"])
+    return {.up = own_up(service)};
+  Admin::Query query = scope;
+  query.emplace_back("limit", "0");
+  return count_states(session, session.read(session.admin().instances(query))["counts"], scope);
 }
 
 bool does_not_respond(const Document& instance) {
@@ -47,9 +66,10 @@ bool does_not_respond(const Document& instance) {
 std::string status_with_state(const Document& instance) {
   const std::string status = instance["status"].text();
   const std::string lease = instance["lease"]["state"].text("ok");
+  if (does_not_respond(instance)) return "UP (not responding)";
   if (status == "UP" && lease != "ok") return "UP (" + lease + ")";
   const auto is_idle = [](const Document& why) { return why["cause"].is("idle_reserve"); };
-  if (std::ranges::any_of(instance["why"].items(), is_idle)) return status + " (reserve)";
+  if (std::ranges::any_of(instance["why"].items(), is_idle)) return status + " (idle reserve)";
   return status + (status == "OUT_OF_SERVICE" && instance["override"]["value"].is(status) ? " (drained)" : "");
 }
 

@@ -1,57 +1,34 @@
 #include <algorithm>
-#include <functional>
 #include <utility>
 
 #include "client/cli/output.hpp"
-#include "client/cli/sentences.hpp"
-#include "client/cli/service_names.hpp"
 #include "client/cli/session.hpp"
 #include "client/cli/show/callers.hpp"
 #include "client/cli/show/commands.hpp"
 #include "client/cli/show/drained_hosts.hpp"
-#include "client/cli/show/flapping.hpp"
 #include "client/cli/show/java_peers.hpp"
 #include "client/cli/show/overdue_hosts.hpp"
 #include "client/cli/show/states.hpp"
+#include "client/cli/show/troubled_services.hpp"
 #include "client/cli/show/troubles.hpp"
 #include "client/cli/show/unusable_nodes.hpp"
 #include "client/cli/terminal_text.hpp"
-#include "client/cli/times.hpp"
 #include "client/cli/wording.hpp"
 
 namespace muster::cli {
 namespace {
 
-constexpr std::size_t troubled_services_max = 10;
 constexpr std::size_t troubles_max = 8;
-constexpr std::size_t trouble_columns_max = 300;
 
-/// Returns `3 down, 1 ok` for those of the members that are not 0.
-std::string counts_in(const Document& counts, std::initializer_list<const char*> names) {
+/// Returns `3 down, 1 ok`.
+std::string service_states_text(const Document& summary) {
+  const Document counts = summary["service_states"] ? summary["service_states"] : summary["health"];
   std::vector<std::string> parts;
-  for (const char* name : names) {
-    if (counts[name].number() > 0) parts.push_back(counts[name].text() + " " + name);
+  for (const char* state :
+       {"down", "gone", "ended", "not_responding", "failed_over", "degraded", "on_reserve", "reduced", "ok"}) {
+    if (counts[state].number() > 0) parts.push_back(counts[state].text() + " " + in_words(state));
   }
   return joined(parts);
-}
-
-/// Explains the worst instance of the service, or how its last one left.
-std::string why_troubled(Session& session, const Document& service) {
-  const std::string name = service["name"].text();
-  if (service["gone_since"]) {
-    const auto events = session.read(session.admin().events({{"service", name}, {"limit", "20"}}))["events"].items();
-    const Document last = last_departure(events);
-    if (!last) return "its last instance left " + time_since(service["gone_since"]);
-    return "its last instance, " + last["id"].text() + ", " + departure_text(events);
-  }
-  const char* const health = service["flapping"] && service["health"].is("degraded") ? "failing" : "failing,paused";
-  const Document page = session.read(
-      session.admin().instances({{"service", name}, {"health", health}, {"order", "health"}, {"limit", "1"}}));
-  const auto instances = page["instances"].items();
-  if (instances.empty()) return "";
-  const auto others = page["total"].number() - 1;
-  return instances.front()["id"].text() + (others > 0 ? " (and " + std::to_string(others) + " more)" : "") +
-         (does_not_respond(instances.front()) ? " does not respond; " : ": ") + reason_of(instances.front());
 }
 
 /// Each kind of alert keeps a line, however many there are.
@@ -90,7 +67,7 @@ void print_totals(Session& session, const Document& status) {
   const auto is_ready = [&](const Document& peer) { return peer["ready"] && !is_reported_unready(status, peer); };
   const auto ready = std::ranges::count_if(peers, is_ready) + (is_reported_unready(status, status["peers"]) ? 0 : 1);
   const auto all = std::max<std::int64_t>(std::ssize(peers), status["peers"]["expected"].number());
-  const std::string health = counts_in(summary["health"], {"down", "gone", "ended", "degraded", "reduced", "ok"});
+  const std::string health = service_states_text(summary);
   const auto services =
       summary["services"].number() + summary["health"]["gone"].number() + summary["health"]["ended"].number();
   Table table({"", ""});
@@ -110,59 +87,20 @@ void add_stale_copies(Session& session, std::vector<Trouble>& out) {
                  "Its log says why. `muster instances --meta muster-stale=true` lists them."});
 }
 
-void add_services_on_reserve(const Document& on_reserve, std::vector<Trouble>& out) {
-  if (!on_reserve) return;
-  std::vector<std::string> names;
-  for (const Document& name : on_reserve["services"].items()) names.push_back(shown_service(name.text()));
-  if (const auto more = on_reserve["total"].number() - std::ssize(names); more > 0)
-    names.push_back("and " + std::to_string(more) + " more");
-  out.push_back({"Living on the reserve, since too few of their own instances work: " + joined(names),
-                 "Calls return by themselves when enough do. `muster why SERVICE` tells what has happened."});
-}
-
-/// A service whose instances work is not troubled, but people should still see that one of them is flapping.
-void add_flapping_services(Session& session, const Document& flapping, std::vector<Document>& services) {
-  for (const Document& one : flapping.items()) {
-    const std::string name = one["service"].text();
-    if (services.size() >= troubled_services_max) return;
-    if (std::ranges::any_of(services, [&](const Document& service) { return service["name"].is(name); })) continue;
-    const Document page = session.read(session.admin().instances({{"service", name}, {"limit", "1"}}));
-    const Document service = page["services"][name];
-    if (!is_one_of(service["health"].text(), {"ok", "reduced"})) continue;
-    const Document named = service.with("name", name);
-    services.push_back(named.with("why", flapping_of_service(flapping, named)));
-  }
-}
-
 void print_status(Session& session, const Document& status) {
   auto troubles = troubles_in(status);
-  add_services_on_reserve(status["summary"]["on_reserve"], troubles);
   add_stale_copies(session, troubles);
   add_unknown_names(session, troubles);
   print_totals(session, status);
-  const std::vector<Trouble> drains = drains_in(status);
+  const std::vector<Trouble> drains = drains_in(session, status);
   const bool is_calm = troubles.empty() && std::ranges::count(drains, "warning", &Trouble::severity) == 0;
   troubles.insert(troubles.end(), drains.begin(), drains.end());
   if (!troubles.empty()) print_line();
   print_troubles(troubles);
   const Document summary = status["summary"];
-  Table table({"SERVICE", "HEALTH", "UP", "WHY"});
-  auto services = status["troubled"].items();
-  const auto troubled = std::ssize(services);
-  add_flapping_services(session, status["flapping"], services);
-  for (const Document& service : services) {
-    const std::string name = service["name"].text();
-    const std::int64_t up = count_states(session, service, {{"service", name}}).up;
-    table.add({shown_service(name), service["health"].text(), std::to_string(up) + "/" + service["instances"].text(),
-               shortened(service["why"].text(), trouble_columns_max)});
-  }
+  const std::vector<Document> services = services_to_show(session, status);
   if (is_calm || !services.empty()) print_line();
-  table.print();
-  for (const Document& service : services) print_affected_callers(session, service["name"].text());
-  const Document health = summary["health"];
-  const auto more = health["down"].number() + health["gone"].number() + health["degraded"].number() +
-                    health["ended"].number() - troubled;
-  if (more > 0) print_line("And " + std::to_string(more) + " more: see `muster services`.");
+  print_services(session, services, summary);
   if (summary["instances"].number() == 0 && services.empty()) {
     print_line(session.reads_only_some_services()
                    ? "Nothing is registered that your token may read. `muster whoami` shows its roles."
@@ -193,23 +131,6 @@ Document read_summary(Session& session, const Arguments& arguments) {
     }
   }
   return session.read(response);
-}
-
-/// A failed deployment leaves a service that has ended, so these come before those that are only degraded.
-std::vector<Document> troubled_services(Session& session, const Document& summary, const Document& flapping) {
-  std::vector<Document> troubled = summary["troubled"].items();
-  if (summary["health"]["ended"].number() > 0) {
-    auto ended = session.read(session.admin().services({{"health", "ended"}, {"limit", "1000"}}))["services"].items();
-    std::ranges::sort(ended, std::greater(), [](const Document& one) { return one["gone_since"].text(); });
-    ended.resize(std::min(ended.size(), troubled_services_max / 2));
-    const auto is_degraded = [](const Document& one) { return one["health"].is("degraded"); };
-    troubled.insert(std::ranges::find_if(troubled, is_degraded), ended.begin(), ended.end());
-  }
-  troubled.resize(std::min(troubled.size(), troubled_services_max));
-  for (Document& service : troubled)
-    service =
-        service.with("why", joined({flapping_of_service(flapping, service), why_troubled(session, service)}, ". "));
-  return troubled;
 }
 
 int show_status(const Arguments& arguments) {
@@ -252,7 +173,8 @@ Command status_command() {
               "Shows the totals, each alert with its cure and the critical ones first, each node that this command "
               "cannot use, hosts that may be "
               "dead, instances that were lost in the last hour, drained hosts, and "
-              "the ten services that are worst off. A service is down if no instance is UP, or only preserved ones, "
+              "the ten services that are worst off. The outage with the most callers comes first. A service is down if "
+              "no instance is UP, or only preserved ones, "
               "degraded if one fails, and reduced if one starts or is out of service. One that lost its "
               "last instance "
               "in the past day is gone, or ended if that was deregistered.",

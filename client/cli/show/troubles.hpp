@@ -7,6 +7,8 @@
 
 namespace muster::cli {
 
+inline constexpr std::size_t trouble_columns_max = 300;
+
 struct Trouble {
   std::string text;
   std::string advice = {};           ///< With the names of its alerts. Empty if it is no alert.

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/cli/selection.hpp"
+#include "client/cli/own_instances.hpp"
 
 namespace muster::cli {
 namespace {
@@ -76,6 +76,7 @@ void WatchedService::replace(const std::string& id, const Document& instance, co
   changes_.push_back(Document::object({{"service", service}, {"id", id}, {"cause", cause}, {"instance", instance}}));
   if (instance) {
     instances_[id] = instance;
+    has_seen_own_ = has_seen_own_ || !is_reserve(instance);
   } else {
     instances_.erase(id);
   }
@@ -88,11 +89,10 @@ std::vector<Document> WatchedService::instances() const {
   return all;
 }
 
-std::int64_t WatchedService::up(bool may_count_reserves) const {
-  const auto is_own = [](const auto& one) { return !is_reserve(one.second); };
-  const bool counts_reserves = may_count_reserves && std::ranges::none_of(instances_, is_own);
-  return std::ranges::count_if(
-      instances_, [&](const auto& one) { return one.second["status"].is("UP") && (counts_reserves || is_own(one)); });
+std::int64_t WatchedService::up(bool counts_reserves) const {
+  return std::ranges::count_if(instances_, [&](const auto& one) {
+    return one.second["status"].is("UP") && (counts_reserves || !is_reserve(one.second));
+  });
 }
 
 }  // namespace muster::cli

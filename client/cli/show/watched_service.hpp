@@ -27,8 +27,9 @@ class WatchedService {
   /// Why no node sends a stream now.
   const std::optional<Error>& outage() const { return outage_; }
   std::vector<Document> instances() const;
-  /// Reserves count only for a service without any instance of its own.
-  std::int64_t up(bool may_count_reserves = true) const;
+  std::int64_t up(bool counts_reserves) const;
+  /// Whether an instance that is no reserve has been listed since the watch began.
+  bool has_seen_own() const { return has_seen_own_; }
 
  private:
   void apply(const Admin::Event& event);
@@ -43,6 +44,7 @@ class WatchedService {
   std::map<std::string, std::chrono::steady_clock::time_point> preserved_;  ///< Until when.
   std::vector<Document> changes_;
   std::optional<Error> outage_;
+  bool has_seen_own_ = false;
   bool synced_ = false;
   bool listed_ = false;  ///< Since the last `synced`.
 };

@@ -6,6 +6,7 @@
 #include "client/cli/selection.hpp"
 #include "client/cli/sentences.hpp"
 #include "client/cli/service_names.hpp"
+#include "client/cli/service_rows.hpp"
 #include "client/cli/session.hpp"
 #include "client/cli/show/callers.hpp"
 #include "client/cli/show/commands.hpp"
@@ -94,11 +95,10 @@ void add_notes(Table& table, const Document& instance) {
 /// Continues the advice to deregister the instance.
 std::string cost_of_cancel(Session& session, const Document& instance) {
   if (!instance["status"].is("UP")) return "";
-  const Document page =
-      session.read(session.admin().instances({{"service", instance["service"].text()}, {"limit", "0"}}));
-  const Document counts = page["counts"];
-  if (counts["statuses"]["UP"].number() > 1) return "";
-  const std::string outcome = counts["reserves"]["idle"].number() > 0 ? "get the reserve" : "find none";
+  const Document service = read_service_row(session, instance["service"].text());
+  if (!loses_last_up(service, is_reserve(instance) ? 0 : 1, is_reserve(instance) ? 1 : 0)) return "";
+  const bool has_reserve = service["reserves"]["idle"].number() > 0 || (service["reserves"] && !is_reserve(instance));
+  const std::string outcome = has_reserve ? "get the reserve" : "find none";
   return " (it is the last one that is UP, so that needs --force, and callers then " + outcome + ")";
 }
 
@@ -136,6 +136,7 @@ void add_state(Table& table, Session& session, const Document& instance) {
 void print_why(Session& session, const Document& found, const std::string& service, const std::string& id) {
   const auto events = found["events"].items();
   Table state({"", ""});
+  if (const std::string text = state_text(found["service"]); !text.empty()) state.add({"Service", text});
   state.add({"Instance", shown_service(service) + " " + id});
   if (const Document flapping = found["flapping"]) {
     state.add({"Flapping",
@@ -161,7 +162,7 @@ void print_why(Session& session, const Document& found, const std::string& servi
   }
   state.print();
   print_line();
-  print_calls(session, found["calls"]);
+  print_calls(session, found["calls"], found["troubled_callees"].items());
   Table table({"TIME", "EVENT", "BY", "DETAILS"});
   for (const Document& event : events) {
     table.add({event_time_text(event["at"]), event_words(event), event["by"].text("-"), details_of(event)});
@@ -179,8 +180,9 @@ void print_why(Session& session, const Document& found, const std::string& servi
 void note_recent_failure(Session& session, const std::string& service) {
   const Document page = session.read(session.admin().events({{"service", service}, {"limit", "20"}}));
   std::vector<Document> events = page["events"].items();
-  std::erase_if(events,
-                [](const Document& one) { return one["cause"].is("cancelled") && failure_remark(one).empty(); });
+  std::erase_if(events, [](const Document& one) {
+    return one["reserve"] || (one["cause"].is("cancelled") && failure_remark(one).empty());
+  });
   if (const Document left = last_departure(events))
     note("another instance, " + left["id"].text() + ", " + departure_text(events));
 }
@@ -206,11 +208,12 @@ std::string flapping_id(Session& session, const std::string& service, const std:
   return "";
 }
 
-/// The instance that is worst off, or else the last that has left. Among equals, one that flaps comes first.
-std::string id_to_explain(Session& session, const std::string& service, const std::vector<Document>& flapping,
-                          const std::vector<Document>& refusals) {
-  const Document page =
-      session.read(session.admin().instances({{"service", service}, {"order", "health"}, {"limit", "1"}}));
+/// The own instance that is worst off, or else the last that has left. Among equals, one that flaps comes first.
+std::string id_to_explain(Session& session, const std::string& service, const Document& row,
+                          const std::vector<Document>& flapping, const std::vector<Document>& refusals) {
+  Admin::Query query = own_scope(row.with("name", service));
+  query.insert(query.end(), {{"order", "health"}, {"limit", "1"}});
+  const Document page = session.read(session.admin().instances(query));
   const auto rows = page["instances"].items();
   if (std::string id = flapping_id(session, service, flapping, rows.empty() ? Document() : rows.front()); !id.empty()) {
     note(flapping.size() == 1 ? "this instance is flapping; `muster instances` lists all"
@@ -220,7 +223,8 @@ std::string id_to_explain(Session& session, const std::string& service, const st
   }
   if (!rows.empty()) {
     if (page["total"].number() > 1) {
-      const std::string all = counted(page["total"].number(), "instance");
+      const bool leaves_out_reserves = page["total"].number() < row["instances"].number();
+      const std::string all = counted(page["total"].number(), leaves_out_reserves ? "own instance" : "instance");
       const std::string state = page["counts"]["reserves"]["idle"].number() > 0 ? "up or idle reserves" : "up";
       note(rows.front()["health"].is("ok") && (rows.front()["why"].items().empty() || is_reserve(rows.front()))
                ? "all " + all + " are " + state + ", and this is the first; `muster history` tells of earlier trouble"
@@ -228,6 +232,12 @@ std::string id_to_explain(Session& session, const std::string& service, const st
     }
     if (rows.front()["why"].items().empty()) note_recent_failure(session, service);
     return rows.front()["id"].text();
+  }
+  if (row["own"]) {
+    if (const Document left = last_own_departure(session, service)) return left["id"].text();
+    const auto reserves =
+        session.read(session.admin().instances({{"service", service}, {"limit", "1"}}))["instances"].items();
+    if (!reserves.empty()) return reserves.front()["id"].text();
   }
   std::string id;
   const Document last = history::last_events(session, {{"service", service}}, 20);
@@ -250,8 +260,9 @@ int show_why(const Arguments& arguments) {
   const Document alerts = response ? Document::parse(response->body) : Document();
   std::vector<Document> flapping = items_about(alerts["flapping"], service);
   std::vector<Document> refusals = items_about(alerts["refused_registrations"], service);
+  const Document row = read_service_row(session, service);
   const std::string id =
-      arguments.has("ID") ? arguments.text("ID") : id_to_explain(session, service, flapping, refusals);
+      arguments.has("ID") ? arguments.text("ID") : id_to_explain(session, service, row, flapping, refusals);
   const auto has_id = [&](const Document& one) { return one["id"].is(id); };
   if (arguments.has("ID")) std::erase_if(refusals, [&](const Document& one) { return one["id"] && !has_id(one); });
   const auto own = std::ranges::find_if(flapping, has_id);
@@ -278,14 +289,17 @@ int show_why(const Arguments& arguments) {
     if (events["partial"]) throw Failure(exit_failed, "it is not registered, and " + gaps_text(events));
     throw Failure(exit_failed, joined({session.doubt_about(service, id), "the node has no events of this id"}, "; "));
   }
+  const Document calls = read_calls(session, service);
   const Document found = Document::object({{"instance", instance},
+                                           {"service", row},
                                            {"override", orphaned},
                                            {"flapping", flaps},
                                            {"other_flapping", flapping},
                                            {"refused_registrations", refusals},
                                            {"events", events["events"]},
                                            {"previous", events["previous"]},
-                                           {"calls", read_calls(session, service)},
+                                           {"calls", calls},
+                                           {"troubled_callees", read_troubled_callees(session, calls)},
                                            {"partial", events["partial"]},
                                            {"kept_since", events["kept_since"]}});
   if (session.json()) {
@@ -300,16 +314,17 @@ int show_why(const Arguments& arguments) {
 }  // namespace
 
 Command why_command() {
-  return {.name = "why",
-          .summary = "Explain the state of an instance, also after it left",
-          .description =
-              "Shows its status, each cause with its time and who decided, the callers of its service, and its last 20 "
-              "events.",
-          .parameters = {{.name = "SERVICE", .help = "The service", .required = true},
-                         {.name = "ID",
-                          .help = "The id of the instance; without it, the one that is worst off, flaps or left last"}},
-          .examples = {"muster why orders", "muster why orders 10.0.0.7:8080"},
-          .run = show_why};
+  return {
+      .name = "why",
+      .summary = "Explain the state of an instance, also after it left",
+      .description =
+          "Shows its status, each cause with its time and who decided, the callers of its service, and its last 20 "
+          "events. It says when the service is on its reserve, and marks those that it calls and that are in trouble.",
+      .parameters = {{.name = "SERVICE", .help = "The service", .required = true},
+                     {.name = "ID",
+                      .help = "The id of the instance; without it, the own one that is worst off, flaps or left last"}},
+      .examples = {"muster why orders", "muster why orders 10.0.0.7:8080"},
+      .run = show_why};
 }
 
 }  // namespace muster::cli

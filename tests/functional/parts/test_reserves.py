@@ -98,7 +98,7 @@ class Reserves(CommandTest):
     def test_a_drain_of_the_service_sends_its_calls_to_the_reserve(self):
         self.register("shop", OWN, {})
         self.register("shop", ABROAD, RESERVE)
-        self.assertIn("all 2 instances are up or idle reserves", self.muster("why", "shop").stderr)
+        self.assertRegex(self.muster("why", "shop").stdout, f"Instance +shop {OWN}")
         self.muster("drain", "shop", "--reason", "evacuation", "--force")
         self.all_call("shop", ABROAD)
 
@@ -124,7 +124,7 @@ class Reserves(CommandTest):
         self.assertEqual(self.node.get("/v1/summary").json()["health"]["ok"], 1)
         self.assertIn("idle reserve", self.muster("why", "shop", ABROAD).stdout)
         self.node.delete(own)
-        self.assertRegex(self.muster("status").stdout, r"on the reserve.*: shop")
+        self.assertRegex(self.muster("status").stdout, r"(?s)MusterServiceOnReserve.*shop +ok +0/0 +on reserve since")
         [event] = self.node.get("/v1/events?service=shop&cause=changed").json()["events"]
         self.assertEqual((event["new_status"], event.get("finding")), ("UP", None))
 
