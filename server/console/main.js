@@ -9,6 +9,7 @@ import { may, session } from './lib/session.js';
 import { stopped } from './lib/text.js';
 import { events } from './pages/events.js';
 import { host } from './pages/host.js';
+import { hosts } from './pages/hosts.js';
 import { instance } from './pages/instance.js';
 import { instances } from './pages/instances.js';
 import { nodes } from './pages/nodes.js';
@@ -24,7 +25,7 @@ const SILENCE_MS = 2500;
 
 /** @type {Record<string, ((place: Place) => Promise<Page>)[]>} by the first part of the path, then by its length */
 const PAGES = {
-  '': [overview], services: [services, service, instance], instances: [instances], hosts: [instances, host],
+  '': [overview], services: [services, service, instance], instances: [instances], hosts: [hosts, host],
   events: [events], nodes: [nodes],
 };
 

@@ -23,6 +23,7 @@ LOOKS = {"light": (DESKTOP, "light"), "dark": (DESKTOP, "dark"), "phone": (PHONE
 PAGES = {
     "services": ("#/services", "Services"), "service": ("#/services/orders", "orders"),
     "instance": ("#/services/orders/orders-2", "orders-2"), "host": ("#/hosts/10.0.1.2", "10.0.1.2"),
+    "hosts": ("#/hosts", "Hosts"),
     "search": ("#/instances?q=10.0.1", "Search"), "events": ("#/events", "Events"), "nodes": ("#/nodes", "Nodes"),
 }
 
@@ -91,10 +92,10 @@ def main():
             tab.go(fragment)
             tab.sees(title, within="h1")
             take(tab, folder, name)
-        tab.go("#/hosts/10.0.1.1", "Host 10.0.1.1")
+        tab.go("#/hosts/10.0.1.1", "Hosts 10.0.1.1")
         tab.click("Select all on this page")
         take(tab, folder, "selection")
-        tab.go("#/services/catalog", "Watchers")
+        tab.go("#/services/catalog", "Callers")
         tab.click("Select all on this page")
         tab.click("Drain…")
         tab.sees("last UP instance")

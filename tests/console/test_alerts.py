@@ -16,7 +16,7 @@ from musterd import Daemon, main
 # An alert about services has no item of its own: the item of each service links to it.
 IN_ITEMS = {"No instance is UP in payments": "payments has no instances left",
             "No instance is UP and renews in orders, payments": "orders has no instance that renews",
-            "Checks time out in orders": "orders does not respond",
+            "Checks time out in orders": "orders is not responding",
             "Timeouts hide most instances of web": "web has 2 failing instances"}
 
 

@@ -28,11 +28,18 @@ class Calls(unittest.TestCase):
         tab = Tab(self.enterContext(Chromium()), f"http://127.0.0.1:{node.port}/")
         tab.sees("Affects orders, payments; perhaps mail (a guess by address).",
                  "Likely mistake: no service is called catalgo", "It is watched by orders. Did you mean catalog?")
+        register(node, "payments", "spare", metadata={"muster-reserve": "true"})
+        for number in (1, 2):
+            register(node, "payments", f"payments-{number}", number, status="DOWN")
+        tab.sees("payments has failed over to spare")
+        tab.sees("db has no instance UP", within="h1")  # it has more callers, although its outage is older
         tab.click("db")
-        tab.sees("Called by 3 orders payments mail a guess by address 127.0.0.1", "Calls 0 None seen", within=".calls")
+        tab.sees("Called by 3 payments Failed over orders mail a guess by address 127.0.0.1",
+                 "Calls 0 None seen", within=".calls")
         tab.sees("Not seen: Eureka clients without the starter")
         tab.click("orders")
-        tab.sees("Called by 8", MARKUP, "catalgo No such service db Down payments", absent=["job-5"], within=".calls")
+        tab.sees("Called by 8", MARKUP, "catalgo No such service db Down payments Failed over",
+                 absent=["job-5"], within=".calls")
         tab.click("Show all")
         tab.sees("job-5", "mail", within=".calls")
         for look in ({"scheme": "light"}, {"scheme": "dark"}, {"size": PHONE}):

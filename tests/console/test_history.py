@@ -141,11 +141,13 @@ class History(unittest.TestCase):
         tab.open(f"{url(node)}/ui/")
         tab.sees("MusterChecksTimeOut", "MusterServiceMostlySilent", "MusterServiceDown", "has lost 1 instance",
                  "Callers still get it. Too few other instances work, so that lasts until", "cache 7.2 primary",
-                 "4 services with 5 instances", "2 Up 1 Late 0 Preserved 2 Down", absent=["muster why"])
-        self.assertEqual(tab.run("[...document.querySelectorAll('.items .lead')].map((one) => one.innerText)"),
-                         ["mail has no instances left", "orders / o1 does not respond", "web has 2 failing instances"])
-        tab.click("1 Late")
-        tab.sees("All 5 Up 2 Late 1 Down 2")
+                 "4 services with 5 instances", "2 Up 0 Late 1 Not responding 0 Preserved 2 Down",
+                 absent=["muster why"])
+        titles = tab.run("[...document.querySelectorAll('.items .lead')].map((one) => one.innerText)")
+        self.assertCountEqual(titles[:2], ["mail has no instances left", "orders is not responding"])
+        self.assertEqual(titles[2:], ["web has 2 failing instances"])
+        tab.click("1 Not responding")
+        tab.sees("All 5 Up 2 Not responding 1 Down 2")
         self.assertEqual(self.count("tbody tr"), 1)
 
 

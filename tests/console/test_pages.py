@@ -50,7 +50,7 @@ class Reading(ConsoleTest):
         tab.sees("mail has no instance UP", "m1: The instance itself reports DOWN since",
                  "orders / o2 is late Its heartbeat is overdue since")
         done(self.node.delete(path_of("mail", "m1")))
-        tab.sees("mail has no instance UP", "mail has no instances left", "Ended mail", "By 127.0.0.1.")
+        tab.sees("mail has no instance UP", "mail has no instances left", "Ended mail", "deregistered by 127.0.0.1.")
         register(self.node, "lost", "l1", lease={"interval_s": 1, "duration_s": 1})
         tab.sees("lost has no instances left", "its lease ran out")
         tab.go("#/services/mail", "Ended", "Its last instance was deregistered at")
@@ -90,8 +90,36 @@ class Reading(ConsoleTest):
         register(self.node, "orders", "o1")
         for service in ("orders", "mail"):
             register(self.node, service, "r1", 2, metadata={"muster-reserve": "true"})
-        tab = self.open("#/", "1 service living on the reserve", "Too few of their own instances work: mail.")
-        tab.go("#/services/orders/r1", "It is a reserve")
+        tab = self.open("#/", "mail is on reserve", "because it has no own instance here", "MusterServiceOnReserve")
+        tab.go("#/services/orders/r1", "Idle reserve", "It is a reserve")
+        register(self.node, "orders", "o1", status="DOWN")
+        tab.go("#/", "It has been out for",
+               "Its reserve (r1) serves its callers, because its own instances report DOWN")
+        tab.sees("orders has failed over to r1", within="h1")
+        tab.go("#/services", "Failed over 1 On reserve 1", "Failed over orders 2.4.1 0 of 1")
+        tab.go("#/services/orders", "Failed over", "0 of 1 own instance up; 1 down.")
+        self.assertEqual(tab.run("document.querySelector('.card').ariaLabel"), "Instances")
+        tab.sees("o1", absent=["r1"], within="tbody")
+        self.assertEqual(tab.barriers(), [])
+        tab.click("Reserves 1")
+        tab.sees("r1", absent=["o1"], within="tbody")
+
+    def test_the_hosts_are_listed_with_their_states_and_drains(self):
+        shop(self.node)
+        register(self.node, "catalog", "catalog-6", 6, status="DOWN")
+        tab = self.open("#/hosts", "6 hosts", "Down 10.0.1.6 app-6.example.net catalog 0 of 1")
+        tab.click("Drain host 10.0.1.2")
+        tab.sees("Drain 3 instances", within="dialog")
+        tab.fill("Reason", "kernel update")
+        tab.click("Drain")
+        tab.sees("Drained 10.0.1.2 app-2.example.net catalog, orders, payments Drained by", "kernel update")
+        for look in ({"scheme": "dark"}, {"size": PHONE}):
+            tab.look(**look)
+            self.assertEqual(tab.barriers(), [])
+        tab.click("End drains of host 10.0.1.2")
+        tab.sees("End the drain of 3 instances", within="dialog")
+        tab.click("End drain")
+        tab.sees("OK 10.0.1.2")
 
     def test_a_star_in_a_role_stays_within_one_part_of_a_name_where_the_node_says_so(self):
         tab = self.open("#/events", "Events")
@@ -228,8 +256,7 @@ class Reading(ConsoleTest):
         tab.fill("Address or network", "no address")
         tab.press("Enter")
         tab.sees("address", within=".card [role=alert]")
-        done(self.node.get("/v1/services/orders", user_agent="shop/7"))
-        tab.go("#/services/orders", "Watchers 1", "shop/7", "Drained by ops at", "new disk. It has no end.")
+        tab.go("#/services/orders", "Drained by ops at", "new disk. It has no end.")
 
     def test_focus_and_selections_stay_while_rows_change_places(self):
         shop(self.node)
@@ -347,13 +374,13 @@ class Acting(ConsoleTest):
         for service in ("orders", "catalog"):
             done(self.node.put(path_of(service, f"{service}-2") + "/drain", {"owner": "deploy", "reason": "42"}))
         done(self.node.delete(path_of("catalog", "catalog-2")))
-        tab = self.open("#/hosts/10.0.1.2", "Drained for deploy")
+        tab = self.open("#/hosts/10.0.1.2", "(owner: deploy)")
         tab.click("Drain host…")
         tab.sees("Drain 2 instances", within="dialog")
         tab.fill("Reason", "kernel")
         tab.fill("Owner (optional)", "hosts")
         tab.click("Drain")
-        tab.sees("Drained 3 instances.", "Drained for deploy", "Drained for hosts")
+        tab.sees("Drained 3 instances.", "(owner: deploy)", "(owner: hosts)")
         tab.click("End drains…")
         tab.sees("All: deploy, hosts", "different reasons", within="dialog")
         self.assertEqual(tab.barriers(), [])
@@ -361,7 +388,7 @@ class Acting(ConsoleTest):
                     list.value = 'hosts'; list.dispatchEvent(new Event('input'));}""")
         tab.sees("The drains of others stay", within="dialog")
         tab.click("End drain")
-        tab.sees("Ended the drain of 3 instances.", "Drained for deploy", absent=["Drained for hosts"])
+        tab.sees("Ended the drain of 3 instances.", "(owner: deploy)", absent=["(owner: hosts)"])
         self.assertEqual(self.drained(), ["orders-2"])
 
     def test_the_last_up_instance_needs_a_confirmation_even_if_it_became_the_last_meanwhile(self):

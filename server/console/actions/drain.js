@@ -13,6 +13,7 @@ import { emptiedServices, keyOf, matching, picked, whatCallersFind } from './tar
 
 const AT_ONCE = 4; // a browser has six connections to a host, and the page goes on polling
 const NAMES_SHOWN = 6;
+const NEW_IDS = 'This covers the instances that are on the host now, also after a restart, but none with a new id. ';
 const OWNER_RULES = { pattern: '[\\w.:@\\/\\-]*', maxlength: 64, title: 'Letters, digits, and . _ - : / @' };
 const ENDS = [['900', 'In 15 minutes'], ['3600', 'In 1 hour'], ['14400', 'In 4 hours'], ['43200', 'In 12 hours'],
   ['86400', 'In 1 day'], ['604800', 'In 1 week'], ['', 'When somebody ends it']];
@@ -99,7 +100,7 @@ function keptOutNotice(size, input, repaint) {
 }
 
 /** @param {string} host @returns {Promise<Drained[]>} */
-export async function absentOfHost(host) {
+async function absentOfHost(host) {
   /** @type {Overrides} */
   const { overrides } = await read('overrides', { host });
   return overrides.filter(({ address, value }) => address && value === 'OUT_OF_SERVICE')
@@ -163,6 +164,9 @@ export function drain(targets, remark, absent) {
   });
   dialog.show().run(async () => (found = await targets()));
 }
+
+/** @param {string} host */
+export const drainHost = (host, remark = '') => drain(matching({ host }), NEW_IDS + remark, () => absentOfHost(host));
 
 /** @typedef {Key & {override: Override | null}} Drained */
 

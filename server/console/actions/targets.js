@@ -1,15 +1,15 @@
 // Finds the instances that an action is for, as they are now: the rows of a page may be old, or only a part.
-/** @import {Instance, InstancePage, Key} from '../lib/documents.js' */
+/** @import {Instance, InstancePage, Key, ServiceState} from '../lib/documents.js' */
 /** @import {Query} from '../lib/place.js' */
 import { read } from '../lib/api.js';
+import { isReserve, losesLastUp } from '../lib/own_instances.js';
 import { number } from '../lib/text.js';
 
 const TARGETS_MAX = 5000;
 const KEYS_PER_REQUEST = 10; // keeps the URL short
 
 /**
- * @typedef {{instances: Instance[], up: Map<string, number>, withReserve: Set<string>}} Found `up` counts the UP
- *   instances of whole services, and `withReserve` names those that have an idle reserve
+ * @typedef {{instances: Instance[], services: Map<string, ServiceState>}} Found `services` has the whole services
  * @typedef {() => Promise<Found>} Targets
  */
 
@@ -19,8 +19,7 @@ export const keyOf = ({ service, id }) => `${service}/${id}`;
 /** @param {Query[]} queries @param {(instance: Instance) => boolean} wanted @returns {Promise<Found>} */
 async function find(queries, wanted) {
   const instances = new Map();
-  const up = new Map();
-  const withReserve = new Set();
+  const services = new Map();
   for (const query of queries) {
     /** @type {string | null} */
     let after = null;
@@ -31,14 +30,11 @@ async function find(queries, wanted) {
         throw new Error(`${number(page.total)} instances match. An action takes ${number(TARGETS_MAX)} at most.`);
       }
       for (const one of page.instances.filter(wanted)) instances.set(keyOf(one), one);
-      for (const [name, { statuses, reserves }] of Object.entries(page.services)) {
-        up.set(name, statuses.UP ?? 0);
-        if (reserves?.idle) withReserve.add(name);
-      }
+      for (const [name, service] of Object.entries(page.services)) services.set(name, service);
       after = page.next;
     } while (after);
   }
-  return { instances: [...instances.values()], up, withReserve };
+  return { instances: [...instances.values()], services };
 }
 
 /** @param {Query} query @returns {Targets} */
@@ -55,15 +51,19 @@ export const picked = (keys) => () => {
   return find(queries, (instance) => wanted.has(keyOf(instance)));
 };
 
-/** The services that have an UP instance now, and none without these instances. @param {Found} found */
-export function emptiedServices({ instances, up }) {
-  const left = new Map();
-  for (const { service, status } of instances) {
-    if (status === 'UP') left.set(service, (left.get(service) ?? up.get(service)) - 1);
-  }
-  return [...left].filter(([, rest]) => rest <= 0).map(([service]) => String(service));
+/** The services that would lose their last own instance that is UP, or their last at all. @param {Found} found */
+export function emptiedServices({ instances, services }) {
+  /** @type {Map<string, Instance[]>} */
+  const lost = new Map();
+  for (const one of instances) if (!lost.get(one.service)?.push(one)) lost.set(one.service, [one]);
+  return [...services].filter(([name, service]) => losesLastUp(service, lost.get(name) ?? [])).map(([name]) => name);
 }
 
 /** What the callers of those services find then. @param {Found} found */
-export const whatCallersFind = (found) =>
-  (emptiedServices(found).some((name) => found.withReserve.has(name)) ? 'none, or only a reserve' : 'none');
+export function whatCallersFind(found) {
+  const keepsReserve = (/** @type {string} */ name) => {
+    const { idle = 0, in_use: inUse = 0 } = found.services.get(name)?.reserves ?? {};
+    return idle + inUse > found.instances.filter((one) => one.service === name && isReserve(one)).length;
+  };
+  return emptiedServices(found).some(keepsReserve) ? 'none, or only a reserve' : 'none';
+}

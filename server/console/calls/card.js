@@ -1,6 +1,6 @@
 // "Called by" and "Calls" of one service, as a graph of three columns. The names are ordinary links in lists, and only
 // the lines between them are drawn.
-/** @import {CallEnd, Calls} from '../lib/documents.js' */
+/** @import {Alerts, CallEnd, Calls, ServicePage} from '../lib/documents.js' */
 /** @import {Look} from '../parts/layout.js' */
 /** @import {Place} from '../lib/place.js' */
 import { messageOf, read } from '../lib/api.js';
@@ -10,6 +10,8 @@ import { changed } from '../lib/place.js';
 import { number } from '../lib/text.js';
 import { icon } from '../parts/icons.js';
 import { card, items, link, note } from '../parts/layout.js';
+import { readServices } from '../parts/service_list.js';
+import { lookOfService, SERVICE_STATES } from '../parts/service_states.js';
 import { LOOKS } from '../parts/states.js';
 import { endLink, missingNodesCallout, unknownNameItem, unseenSentence } from './words.js';
 
@@ -45,16 +47,25 @@ function side(title, boxes, total) {
       boxes.length > 0 ? boxes.map(boxItem) : h('li.none', null, 'None seen'))];
 }
 
+/** The looks of the services that are in trouble. The card works without them. */
+async function loadTroubles() {
+  const states = SERVICE_STATES.filter((state) => !['ok', 'reduced'].includes(state));
+  /** @type {[ServicePage | null, Alerts | null]} */
+  const [page, alerts] =
+    await Promise.all([readServices(states, { limit: LIMIT }).catch(() => null), read('alerts').catch(() => null)]);
+  /** @type {Map<string | null, Look>} */
+  const looks = new Map(alerts?.flapping?.map(({ service }) => [service, LOOKS.flapping]));
+  for (const service of page?.services ?? []) looks.set(service.name, lookOfService(service));
+  return looks;
+}
+
 /** Returns the view of the card.
  * @param {string} service @param {Place} place */
 export async function loadCallsCard(service, { query }) {
-  /** @type {[Calls | string, import('../lib/documents.js').Summary | null]} */
-  const [calls, summary] = await Promise.all([
-    read('calls', { service, limit: LIMIT }).catch(messageOf), read('summary').catch(() => null)]);
+  /** @type {[Calls | string, Map<string | null, Look>]} */
+  const [calls, looks] = await Promise.all([read('calls', { service, limit: LIMIT }).catch(messageOf), loadTroubles()]);
   if (typeof calls === 'string') return () => card('Callers', null, note(calls));
   const unknown = calls.unknown_names ?? [];
-  /** @type {Map<string | null, Look>} */
-  const looks = new Map(summary?.troubled.map(({ name, health }) => [name, LOOKS[health]]));
   for (const { name } of unknown) looks.set(name, { tone: 'warn', icon: 'search', word: 'No such service' });
   // What is in trouble comes first, then what is certain.
   const rank = (/** @type {Box} */ { end, look }) =>

@@ -1,6 +1,5 @@
 // What the callers add to the problems of the overview.
 /** @import {Calls} from '../lib/documents.js' */
-/** @import {Item} from '../parts/layout.js' */
 import { read } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { count } from '../lib/text.js';
@@ -13,7 +12,7 @@ const MISTAKES = 3;
  * @returns {Promise<Calls | null>} */
 const readCalls = (query) => read('calls', query).catch(() => null);
 
-/** @param {Calls} calls @param {boolean} isDown whether the service has no working instance */
+/** @param {Calls} calls @param {boolean} isDown whether callers find no working instance */
 function callersLine({ called_by: callers, truncated, missing_nodes: missing }, isDown) {
   if (callers.length === 0) return isDown && h('span.example', null, 'No caller is seen, but some kinds cannot be.');
   return h('span.example', null, h('b', null, isDown ? 'Affects ' : 'Called by '), endsPhrase(callers, NAMES),
@@ -21,7 +20,7 @@ function callersLine({ called_by: callers, truncated, missing_nodes: missing }, 
 }
 
 /** Adds the callers to the first problem of each service, and the likely mistakes after all problems.
- * @param {(Item & {service?: string, none?: boolean})[]} problems */
+ * @param {import('../parts/problems.js').Problem[]} problems */
 export async function addCallers(problems) {
   const firsts = problems.filter((one) =>
     one.service && one === problems.find(({ service }) => service === one.service));
@@ -29,7 +28,7 @@ export async function addCallers(problems) {
     const calls = await readCalls({ service: problem.service, direction: 'incoming', limit: 1000 });
     if (!calls) return;
     // An only instance that hangs is still UP, and an idle reserve is healthy but gets no calls.
-    const working = problem.none ? { total: 0 }
+    const working = problem.outage ? { total: Number(problem.served) }
       : await read('instances', { service: problem.service, status: 'UP', health: 'ok', limit: 0 }).catch(() => null);
     problem.text = [problem.text, callersLine(calls, working?.total === 0)];
   })]);

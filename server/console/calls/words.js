@@ -1,5 +1,5 @@
 // Callers in sentences. client/cli/show/callers.cpp has the same words.
-/** @import {CallEnd, Calls, UnknownName, Watchers} from '../lib/documents.js' */
+/** @import {CallEnd, Calls, UnknownName} from '../lib/documents.js' */
 /** @import {Child} from '../lib/dom.js' */
 /** @import {Item} from '../parts/layout.js' */
 import { serviceText } from '../lib/names.js';
@@ -44,7 +44,7 @@ export function unknownNameItem({ name, suggestion, called_by: callers }) {
   };
 }
 
-/** @param {Watchers['missing_nodes']} nodes */
+/** @param {Calls['missing_nodes']} nodes */
 export const missingNodesCallout = (nodes) => nodes.length > 0 && callout('warn', 'The list is incomplete. ',
   nodes.map((one) => `Node ${one.node_address} ${ABSENCES[one.reason] ?? one.reason}. `));
 

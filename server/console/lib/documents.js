@@ -6,15 +6,20 @@
  *   forwarded?: boolean, drains?: Override[]}} Override
  * @typedef {{cause: string, since: string | null, by: string | null}} Why
  * @typedef {{instances: number, statuses: Record<string, number>, late: number, preserved: number,
- *   unreachable: number, drained: number, reserves?: {idle: number, in_use: number}}} Counts
- * @typedef {Counts & {health: string, eureka: number, gone_since?: string, flapping?: number}} ServiceState
- * @typedef {ServiceState & {name: string, states?: States, versions?: string[], tags?: string[],
+ *   unreachable: number, drained: number, not_responding?: number, reserves?: {idle: number, in_use: number}}} Counts
+ * @typedef {Counts & {health: string, eureka: number, gone_since?: string, flapping?: number,
+ *   state?: string, own?: {instances: number, up: number}, outage?: {since: string, cause: string, failure: boolean},
+ *   failover?: {since: string, served_by: string}}} ServiceState
+ * @typedef {ServiceState & {name: string, states?: States, own_states?: States, versions?: string[], tags?: string[],
  *   more_labels?: boolean}} Service
  * @typedef {Record<string, number>} States
  * @typedef {{total: number, services: Service[], next: string | null, suggestion?: string}} ServicePage
  * @typedef {Counts & {services: number, health: Record<string, number>, troubled: Service[],
  *   overdue_hosts: OverdueHost[], certificate: {expires_at: string} | null,
- *   on_reserve?: {services: string[], total: number}}} Summary
+ *   service_states?: Record<string, number>}} Summary
+ * @typedef {{address: string, host_name: string | null, health: string, instances: number, states: States,
+ *   services: string[], services_total: number, absent_drains: number, drain: Override | null}} Host
+ * @typedef {{total: number, health: Record<string, number>, hosts: Host[], next: string | null}} HostPage
  * @typedef {{address: string, host_name: string | null, instances: number, up: number}} OverdueHost
  *
  * @typedef {{kind: string, path?: string, service?: string, port?: number, interval_s: number,
@@ -41,13 +46,10 @@
  * @typedef {{from: string, until: string, reason: string}} Gap
  * @typedef {{events: RegistryEvent[], previous: number | null, kept_since: string, next: number, dropped: boolean,
  *   node: string, boot: number, gaps?: Gap[], partial?: boolean}} EventPage
- * @typedef {{total: number, truncated: boolean, missing_nodes: {node_address: string, reason: string}[],
- *   watchers: {identity: string | null, address: string, client: string | null, kind: string, via: string,
- *   count: number, node_address: string}[]}} Watchers
  * @typedef {{service: string | null, guess: boolean, address: string}} CallEnd
  * @typedef {{name: string, suggestion: string | null, called_by: CallEnd[]}} UnknownName
  * @typedef {{called_by: CallEnd[], calls: CallEnd[], unknown_names: UnknownName[] | null, truncated: boolean,
- *   restricted: boolean, streams_of_all: number, missing_nodes: Watchers['missing_nodes']}} Calls
+ *   restricted: boolean, streams_of_all: number, missing_nodes: {node_address: string, reason: string}[]}} Calls
  *
  * @typedef {{kind: string, name: string, reason: string, since: string, until: string, evicting: boolean,
  *   node_address: string, released_by: string | null, preserved_count: number, preserved: Key[]}} Preservation

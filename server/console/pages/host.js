@@ -1,6 +1,5 @@
 /** @import {EventPage, InstancePage, Overrides} from '../lib/documents.js' */
-import { absentOfHost, drain, endDrainsOfHost } from '../actions/drain.js';
-import { matching } from '../actions/targets.js';
+import { drainHost, endDrainsOfHost } from '../actions/drain.js';
 import { loadHistoryCard } from '../history/card.js';
 import { read } from '../lib/api.js';
 import { hostHref, href } from '../lib/place.js';
@@ -11,7 +10,6 @@ import { instanceList, loadList, orphanItem } from '../parts/instance_list.js';
 import { button, callout, card, heading, items, link } from '../parts/layout.js';
 import { shareText } from '../parts/states.js';
 
-const NEW_IDS = 'This covers the instances that are on the host now, also after a restart, but none with a new id. ';
 const ALIASES_MAX = 20;
 const ORPHANS_MAX = 50;
 
@@ -39,7 +37,7 @@ export async function host(place) {
   const unknown = unplaced > 0 ? `Left out: ${count(unplaced, 'drain')} whose host this node does not know.` : '';
   const view = () => [
     heading({
-      above: 'Host',
+      above: link(href(['hosts']), 'Hosts'),
       title: name,
       below: counts.instances > 0
         ? [shareText(list.states), others.length > 0 && ` Also known as ${others.slice(0, 3).join(', ')}.`]
@@ -47,8 +45,7 @@ export async function host(place) {
       actions: may('operate') && [
         counts.drained + absent.length > 0 && button('End drains…', () => endDrainsOfHost(name, leftOut + unknown)),
         counts.instances > 0 &&
-          button('Drain host…', () => drain(matching(filter), NEW_IDS + leftOut, () => absentOfHost(name)),
-            { class: 'primary' }),
+          button('Drain host…', () => drainHost(name, leftOut), { class: 'primary' }),
       ],
     }),
     beside > 0 && callout('warn', leftOut, 'They may be on this host too. See',

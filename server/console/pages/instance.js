@@ -86,11 +86,11 @@ function reasons(instance, preservations, own) {
   return [
     ...causesOf(instance).map((why) => {
       const status = why.cause === 'reported' ? instance.reported_status : instance.override?.value ?? 'UNKNOWN';
-      const look = LOOKS[why.cause] ?? LOOKS[status.toLowerCase()];
+      const state = why.cause === 'late' && doesNotRespond(instance) ? 'not_responding' : why.cause;
+      const look = LOOKS[state] ?? LOOKS[status.toLowerCase()];
       const patience = why.cause === instance.lease.state && instance.status === 'UP' &&
         patienceSentence(instance, own);
-      const title = why.cause === 'late' && doesNotRespond(instance) ? 'It does not respond' : look.word;
-      return { ...look, key: why.cause, title, text: [whySentence(instance, why), patience] };
+      return { ...look, key: why.cause, title: look.word, text: [whySentence(instance, why), patience] };
     }),
     ...perScope(listing.length > 0 ? listing : possible).map(preservationItem),
   ];

@@ -8,7 +8,8 @@ import { count, number } from '../lib/text.js';
 import { icon } from '../parts/icons.js';
 import { instanceList, loadList, orphanItem } from '../parts/instance_list.js';
 import { card, heading, items, link, note } from '../parts/layout.js';
-import { LOOKS } from '../parts/states.js';
+import { lookOfService, ownStates } from '../parts/service_states.js';
+import { sizeOf } from '../parts/states.js';
 import { welcome } from '../parts/welcome.js';
 
 const SHORTCUTS = 6;
@@ -21,9 +22,9 @@ function shortcuts(q, { services, total }, instances) {
   const hosts = [...names].filter((name) => name.toLowerCase().includes(q.toLowerCase()))
     .sort((a, b) => a.length - b.length || a.localeCompare(b)).slice(0, SHORTCUTS);
   return total + hosts.length > 0 && h('nav.shortcuts', { 'aria-label': 'Services and hosts' },
-    services.map((one) => h(`a.${LOOKS[one.health].tone}`, { key: one.name, href: serviceHref(one.name) },
-      icon(LOOKS[one.health].icon), h('b', null, serviceText(one.name)),
-      ` ${number(one.states?.up ?? 0)} of ${number(one.instances)} up`)),
+    services.map((one) => h(`a.${lookOfService(one).tone}`, { key: one.name, href: serviceHref(one.name) },
+      icon(lookOfService(one).icon), h('b', null, serviceText(one.name)),
+      ` ${number(ownStates(one).up)} of ${number(sizeOf(ownStates(one)))} up`)),
     total > services.length && h('a.quiet', { href: href(['services'], { q }) }, `All ${count(total, 'service')}`),
     hosts.map((name) =>
       h('a.quiet', { key: `/${name}`, href: hostHref(name) }, icon('host'), h('b', null, name), ' host')));

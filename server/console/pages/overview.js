@@ -1,12 +1,13 @@
 // What needs attention comes first, and the worst of it is the headline.
 /** @import {EventPage, InstancePage, Preservations} from '../lib/documents.js' */
-/** @import {Service, ServicePage, States, Summary} from '../lib/documents.js' */
+/** @import {ServicePage, States, Summary} from '../lib/documents.js' */
 /** @import {Look, Page} from '../parts/layout.js' */
 import { loadHistory } from '../history/load.js';
 import { rangeChips, story } from '../history/story.js';
 import { read } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { serviceText } from '../lib/names.js';
+import { readOwnInstances } from '../lib/own_instances.js';
 import { href } from '../lib/place.js';
 import { count, number } from '../lib/text.js';
 import { clusterProblems, loadCluster } from '../parts/cluster.js';
@@ -15,23 +16,24 @@ import { drawing, reachText } from '../parts/drawing.js';
 import { timeline } from '../parts/events.js';
 import { icon } from '../parts/icons.js';
 import { card, items, link } from '../parts/layout.js';
-import { loadProblems, worstServices } from '../parts/problems.js';
-import { serviceTable } from '../parts/service_list.js';
-import { countStates, LOOKS, STATES, upOf } from '../parts/states.js';
+import { loadOutages } from '../parts/outages.js';
+import { loadProblems } from '../parts/problems.js';
+import { readServices, serviceTable } from '../parts/service_list.js';
+import { lookOfService, outagePhrase, SERVICE_STATES, serviceCounts } from '../parts/service_states.js';
+import { countStates, LOOKS, STATES } from '../parts/states.js';
 import { welcome } from '../parts/welcome.js';
 
+/** @typedef {import('../parts/outages.js').Outages} Outages */
 /** @typedef {Awaited<ReturnType<typeof loadCluster>>} Cluster */
 
 const ROWS = 6; // of each kind; a link leads to the rest
 const REDUCED_ROWS = 3;
-const RARE_STATES = ['unknown', 'out_of_service']; // they have no counter while it would show 0
+const RARE_STATES = ['not_responding', 'unknown', 'out_of_service', 'idle_reserve']; // no counter shows 0 for them
+const NAMED_OUTAGES = 3; // in the headline
 const NAME_LENGTH_MAX = 60; // in the headline
 
 /** @param {number} n @param {string} one @param {string} verb @param {string} plural */
 const some = (n, one, verb, plural) => `${count(n, one)} ${n === 1 ? verb : plural}`;
-
-/** A failed deployment leaves a service that has ended. @param {Summary} summary */
-const withoutUp = ({ health }) => health.down + health.gone + health.ended;
 
 /** @param {string[]} services */
 function subjectOf(services) {
@@ -39,10 +41,28 @@ function subjectOf(services) {
   return only && only.length <= NAME_LENGTH_MAX ? only : count(services.length, 'service');
 }
 
-/** @param {import('../lib/documents.js').Alert} alert */
-function alertHeadline({ names, services = [], summary }) {
-  if (!names.includes('MusterChecksTimeOut')) return summary;
-  return `${subjectOf(services)} ${services.length === 1 ? 'does' : 'do'} not respond`;
+/** @param {Outages} outages @returns {Look[]} */
+function outageVerdicts({ worst, total }) {
+  const named = worst.slice(0, total > NAMED_OUTAGES ? NAMED_OUTAGES - 1 : NAMED_OUTAGES).map((service) =>
+    ({ ...lookOfService(service), word: `${subjectOf([service.name])} ${outagePhrase(service)}` }));
+  const others = total - named.length;
+  const noun = named.length > 0 ? 'more service' : 'service';
+  return others > 0 ? [...named, { ...LOOKS.down, word: `${some(others, noun, 'is', 'are')} out` }] : named;
+}
+
+/** @param {Summary} summary @param {Outages} outages @returns {Look | false} */
+function reserveVerdict(summary, { onReserve }) {
+  const total = serviceCounts(summary).on_reserve;
+  const subject = total === 1 ? `${subjectOf(onReserve.map(({ name }) => name))} is` : `${count(total, 'service')} are`;
+  return onReserve.length > 0 && { ...LOOKS.on_reserve, word: `${subject} on reserve` };
+}
+
+/** The outages tell what the alerts about their services say.
+ * @param {import('../lib/documents.js').Alert} alert @param {Outages} outages */
+function isTold({ names, services = [] }, { worst }) {
+  if (names.includes('MusterServiceDown')) return true;
+  if (names.includes('MusterServiceFailedOver') && worst.length > 0) return true;
+  return services.length > 0 && services.every((service) => worst.some(({ name }) => name === service));
 }
 
 /** @param {Cluster} cluster @returns {Look | false} */
@@ -61,22 +81,20 @@ function drainVerdict({ drains }) {
   return Boolean(first) && { ...LOOKS.degraded, icon: 'paused', word: subject };
 }
 
-/** @param {Summary} summary @param {Service[]} worst @param {Cluster} cluster @param {number} failing
+/** @param {Summary} summary @param {Outages} outages @param {Cluster} cluster @param {number} failing
  * @param {boolean} preserving @returns {Look[]} the worst first */
-function verdicts(summary, worst, cluster, failing, preserving) {
+function verdicts(summary, outages, cluster, failing, preserving) {
   const { members, notes, alerts } = cluster;
-  const none = withoutUp(summary);
-  const only = none === 1 && worst.length > 0 && serviceText(worst[0].name);
-  const subject = only && only.length <= NAME_LENGTH_MAX ? `${only} has` : some(none, 'service', 'has', 'have');
   const cut = members.filter(({ state }) => state === 'unreachable').length;
   const found = [
-    none > 0 && { ...LOOKS.down, word: `${subject} no instance ${worst.some(upOf) ? 'that renews' : 'UP'}` },
-    ...alerts.filter(({ severity, names }) => severity === 'critical' && !names.includes('MusterServiceDown'))
-      .slice(0, 1).map((alert) => ({ ...LOOKS.down, word: alertHeadline(alert) })),
+    ...outageVerdicts(outages),
+    ...alerts.filter((alert) => alert.severity === 'critical' && !isTold(alert, outages))
+      .slice(0, 1).map((alert) => ({ ...LOOKS.down, word: alert.summary })),
     flappingVerdict(cluster),
     cut > 0 &&
       { ...LOOKS.degraded, word: `${cut} of ${members.length} nodes ${cut === 1 ? 'is' : 'are'} unreachable` },
     failing > 0 && { ...LOOKS.degraded, word: `${some(failing, 'instance', 'is', 'are')} failing` },
+    reserveVerdict(summary, outages),
     drainVerdict(cluster),
   ].filter((one) => one !== false);
   if (found.length > 0) return found;
@@ -116,40 +134,41 @@ const more = (hidden, what, target) =>
 /** A drained host reduces many services at once, which would fill the card. @param {Summary} summary
  * @returns {Promise<{services: ServicePage, reduced: number}>} `reduced` counts those that are left out */
 async function loadServices(summary) {
-  const reduced = summary.health.reduced > REDUCED_ROWS ? summary.health.reduced : 0;
-  const health = reduced > 0 ? 'down,gone,degraded,ok,ended' : undefined;
-  return { services: await read('services', { limit: 8, details: true, health }), reduced };
+  const all = serviceCounts(summary).reduced;
+  const reduced = all > REDUCED_ROWS ? all : 0;
+  const states = SERVICE_STATES.filter((state) => state !== 'reduced' || reduced === 0);
+  return { services: await readServices(states, { limit: 8, details: true }), reduced };
 }
 
 /** @param {import('../lib/place.js').Place} place @returns {Promise<Page>} */
 export async function overview({ query }) {
   /** @type {[Summary, InstancePage, Cluster, Preservations, EventPage, import('../history/load.js').History]} */
   const [summary, failing, cluster, { scopes }, { events }, history] = await Promise.all([
-    read('summary'), read('instances', { health: 'failing', limit: 100 }), loadCluster(), read('self-preservation'),
+    read('summary'), readOwnInstances({ health: 'failing', limit: 100 }), loadCluster(), read('self-preservation'),
     read('events', { order: 'newest', limit: ROWS, absent: 'true' }), loadHistory({}, query.range),
   ]);
-  const [worst, states, { services, reduced }] =
-    await Promise.all([worstServices(summary), countStates(summary, {}), loadServices(summary)]);
-  const { problems, cutShort } = await loadProblems({ summary, worst, failing, scopes, cluster });
+  const [outages, states, { services, reduced }] =
+    await Promise.all([loadOutages(summary), countStates(summary, {}), loadServices(summary)]);
+  const { problems, cutShort } = await loadProblems({ summary, outages, failing, scopes, cluster });
   const { members } = cluster;
-  const looks = verdicts(summary, worst, cluster, failing.total, scopes.length > 0);
+  const looks = verdicts(summary, outages, cluster, failing.total, scopes.length > 0);
   const allFailing = failing.total > 0 && link(href(['instances']), count(failing.total, 'failing instance'));
   const view = () => [
     headline(summary, states, looks),
-    h('div.columns', null,
+    h('div.columns.even', null,
       h('div.stack', null,
         problems.length > 0 && card('Needs attention', allFailing, items(problems),
-          more(withoutUp(summary) - worst.length, 'without an UP instance', href(['services'])),
+          more(outages.total - outages.worst.length, 'with an outage', href(['services'])),
           cutShort && h('p.more', null, link(href(['instances']), 'More failing instances'))),
         summary.instances === 0 && welcome(),
-        (services.total + reduced > 0 || events.length > 0) && card('History', rangeChips(history), story(history))),
-      h('div.stack', null,
         drainsCard(cluster),
         services.total + reduced > 0 &&
           card('Services', link(href(['services']), 'All services'),
             services.total > 0 && serviceTable(services.services, true),
             reduced > 0 && h('p.more', null,
-              link(href(['services'], { health: 'reduced' }), `${number(reduced)} services are reduced`))),
+              link(href(['services'], { health: 'reduced' }), `${number(reduced)} services are reduced`)))),
+      h('div.stack', null,
+        (services.total + reduced > 0 || events.length > 0) && card('History', rangeChips(history), story(history)),
         card('Nodes', link(href(['nodes']), reachText(members)), h('div.canvas', null, drawing(members))),
         card('Latest events', link(href(['events']), 'All events'),
           timeline(events, { brief: true, partial: history.partial && events.length < ROWS })))),

@@ -1,59 +1,50 @@
-/** @import {EventPage, Preservations, Watchers} from '../lib/documents.js' */
+/** @import {EventPage, InstancePage, Preservations} from '../lib/documents.js' */
 import { perScope, preservationItem } from '../actions/release.js';
 import { retireButton } from '../actions/retire.js';
 import { loadCallsCard } from '../calls/card.js';
-import { missingNodesCallout } from '../calls/words.js';
 import { loadHistoryCard } from '../history/card.js';
-import { messageOf, read } from '../lib/api.js';
-import { h } from '../lib/dom.js';
+import { read } from '../lib/api.js';
 import { groupText, partsOf, serviceText } from '../lib/names.js';
-import { hostHref, href, serviceHref } from '../lib/place.js';
-import { count, number } from '../lib/text.js';
+import { hasReserveApart, ownScope } from '../lib/own_instances.js';
+import { href, serviceHref } from '../lib/place.js';
 import { timeline } from '../parts/events.js';
 import { loadFlappingCard } from '../parts/flapping.js';
 import { instanceList, loadList } from '../parts/instance_list.js';
-import { badge, card, heading, items, link, note } from '../parts/layout.js';
-import { gauge, LOOKS, lookOfService, serviceSentence, worksButFlaps } from '../parts/states.js';
+import { callout, card, chips, heading, items, link } from '../parts/layout.js';
+import { lookOfService, outageSentences, serviceBadges, serviceSentence } from '../parts/service_states.js';
+import { countStates, gauge } from '../parts/states.js';
 
-/** @type {Record<string, string>} */
-const WORDS = {
-  stream: 'Stream', long_poll: 'Long poll', poll: 'Poll',
-  service: '', vip: ' of a VIP address', all: ' of all services',
-};
-
-/** @param {Watchers | string} result the document, or why there is none */
-function watchersCard(result) {
-  if (typeof result === 'string') return card('Watchers', null, note(result));
-  const { total, truncated, watchers, missing_nodes: missing } = result;
-  return card('Watchers', number(total),
-    missingNodesCallout(missing),
-    items(watchers.map((one) => ({
-      key: JSON.stringify([one.identity, one.address, one.client, one.kind, one.via, one.node_address]),
-      tone: 'quiet',
-      icon: 'host',
-      title: [one.identity && `${one.identity} at `, link(hostHref(one.address), one.address)],
-      text: [`${WORDS[one.kind] ?? one.kind}${WORDS[one.via] ?? ''} at node ${one.node_address}`,
-        one.client && `, ${one.client}`],
-      aside: one.count > 1 && `${number(one.count)} times`,
-    }))),
-    note(total === 0 && 'Nobody watches it through /v1. ',
-      truncated && `Only some of ${count(total, 'watcher')} are shown. `,
-      'Eureka clients fetch the whole registry, so they are not listed; nor are DNS clients.'));
+/** The service's row, and the list of its own instances, or of its reserves if the URL asks for those.
+ * @param {string} asked @param {import('../lib/place.js').Place} place */
+async function loadInstances(asked, place) {
+  /** @type {InstancePage} */
+  const { services, suggestion } = await read('instances', { service: asked, limit: 0 });
+  const [name, state] = Object.entries(services)[0] ?? [asked, null];
+  const scope = ownScope(asked, state);
+  const showsReserves = hasReserveApart(state) && place.query.show === 'reserves';
+  const list = await loadList(showsReserves ? { ...scope, reserve: true } : scope, place);
+  const states = showsReserves
+    ? await countStates((await read('instances', { ...scope, limit: 0 })).counts, scope)
+    : list.states;
+  const own = state?.own?.instances ?? 0;
+  const tabs = hasReserveApart(state) && chips('show', showsReserves ? 'reserves' : '', [
+    { value: '', word: 'Own', count: own }, { value: 'reserves', word: 'Reserves', count: state.instances - own },
+  ], 'Own instances or reserves');
+  return { name, state, suggestion, list, states, tabs };
 }
 
 /** @param {import('../lib/place.js').Place} place @returns {Promise<import('../parts/layout.js').Page>} */
 export async function service(place) {
   const asked = place.path[1];
   const loadingCalls = loadCallsCard(asked, place); // it never rejects
-  /** @type {[Awaited<ReturnType<typeof loadList>>, Watchers | string, EventPage, Preservations,
+  /** @type {[Awaited<ReturnType<typeof loadInstances>>, EventPage, Preservations,
    *   Awaited<ReturnType<typeof loadHistoryCard>>]} */
-  const [list, watchers, { events, partial }, { scopes }, historyCard] = await Promise.all([
-    loadList({ service: asked }, place), read('watchers', { service: asked, limit: 50 }).catch(messageOf),
+  const [instances, { events, partial }, { scopes }, historyCard] = await Promise.all([
+    loadInstances(asked, place),
     read('events', { service: asked, order: 'newest', limit: 8, absent: 'true' }), read('self-preservation'),
     loadHistoryCard({ service: asked }, place),
   ]);
-  const [name, state] = Object.entries(list.page.services)[0] ?? [asked, null];
-  const { suggestion } = list.page;
+  const { name, state, suggestion, list, states, tabs } = instances;
   const flappingCard = state?.flapping ? await loadFlappingCard(name) : null;
   const preserving = perScope(scopes.filter((scope) => scope.preserved.some((key) => key.service === name)));
   const callsCard = await loadingCalls;
@@ -61,20 +52,19 @@ export async function service(place) {
     heading({
       above: [link(href(['services']), 'Services'), groupText(name) && ` / ${groupText(name)}`],
       title: partsOf(name).name,
-      beside: state && [badge(lookOfService(state, list.states)), worksButFlaps(state) && [' ', badge(LOOKS.flapping)]],
-      below: state ? [serviceSentence(state, list.states), gauge(list.states)] : [
+      beside: state && serviceBadges(state),
+      below: state ? [serviceSentence(state, states), gauge(states)] : [
         'No instance of this service is registered. ',
         suggestion && ['Did you mean ', link(serviceHref(suggestion), serviceText(suggestion)), '?']],
-      actions: state?.gone_since && retireButton('service', name),
+      actions: (state?.gone_since || (state?.outage && state.own?.instances === 0)) && retireButton('service', name),
     }),
+    state && outageSentences(state) && callout(lookOfService(state).tone, outageSentences(state)),
+    state?.instances > 0 && instanceList(list, tabs),
     flappingCard?.(),
     preserving.length > 0 && card('Self-preservation', null, items(preserving.map(preservationItem))),
     (state || events.length > 0 || partial) && historyCard(),
     callsCard(name),
-    list.counts.instances > 0 && instanceList(list),
-    h('div.columns', null,
-      card('Latest events', link(href(['events'], { service: name }), 'All events'), timeline(events, { partial })),
-      watchersCard(watchers)),
+    card('Latest events', link(href(['events'], { service: name }), 'All events'), timeline(events, { partial })),
   ];
   return { title: serviceText(name), view };
 }

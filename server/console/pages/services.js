@@ -4,16 +4,18 @@ import { h } from '../lib/dom.js';
 import { href } from '../lib/place.js';
 import { count } from '../lib/text.js';
 import { chips, heading, link, note, pager } from '../parts/layout.js';
-import { serviceTable } from '../parts/service_list.js';
+import { readServices, serviceTable } from '../parts/service_list.js';
+import { SERVICE_STATES, serviceCounts } from '../parts/service_states.js';
 import { LOOKS } from '../parts/states.js';
 import { welcome } from '../parts/welcome.js';
 
 /** @param {import('../lib/place.js').Place} place @returns {Promise<import('../parts/layout.js').Page>} */
 export async function services({ query: { q, health = '', after } }) {
   /** @type {[ServicePage, Summary]} */
-  const [page, summary] =
-    await Promise.all([read('services', { limit: 100, details: true, q, health, after }), read('summary')]);
-  const choices = Object.entries(summary.health).map(([value, n]) => ({ value, word: LOOKS[value].word, count: n }));
+  const [page, summary] = await Promise.all([
+    readServices(health ? [health] : SERVICE_STATES, { limit: 100, details: true, q, after }), read('summary')]);
+  const choices =
+    SERVICE_STATES.map((value) => ({ value, word: LOOKS[value].word, count: serviceCounts(summary)[value] ?? 0 }));
   const all = choices.reduce((sum, choice) => sum + choice.count, 0);
   const below = q
     ? [`${count(page.total, 'name')} with “${q}”. `, link(href(['services']), 'Show all')]

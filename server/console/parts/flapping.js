@@ -1,4 +1,4 @@
-// Instances that fail again and again. The node decides which do. client/cli/show/flapping.hpp has the same words.
+// Instances that fail again and again. The node decides which do.
 /** @import {Alerts, Flapping} from '../lib/documents.js' */
 /** @import {Item} from './layout.js' */
 import { keyOf } from '../actions/targets.js';
@@ -12,14 +12,15 @@ import { LOOKS } from './states.js';
 
 const CARD_ROWS = 6;
 
-/** "3.1.0 → 3.2.0; crashing since 02:14:07, 13 times, last 40 s ago." @param {Flapping} one */
+/** "It has crashed 13 times since 02:14:07, last 40 s ago. That began with the change 3.1.0 → 3.2.0."
+ * @param {Flapping} one */
 function flappingSentence(one) {
   const { version, previous_version: previous, current_version: current } = one;
-  const verb = one.crashes === one.failures ? 'crashing' : 'failing';
-  return [version ? [h('b', null, previous ? `${previous} → ${version}` : `Version ${version}`), `; ${verb}`]
-    : `It has been ${verb}`,
-  ' since ', at(one.since), `, ${count(one.failures, 'time')}, last `, ago(one.last_failure), '.',
-  current && ` It runs ${current} now.`];
+  return [`It has ${one.crashes === one.failures ? 'crashed' : 'failed'} ${count(one.failures, 'time')} since `,
+    at(one.since), ', last ', ago(one.last_failure), '.',
+    version && (previous ? [' That began with the change ', h('b', null, `${previous} → ${version}`), '.']
+      : [' That is version ', h('b', null, version), '.']),
+    current && ` It runs ${current} now.`];
 }
 
 /** @param {Flapping} one @param {number} [others] of its service that flap too @returns {Item} */

@@ -10,7 +10,9 @@ import { at, duration, now } from '../lib/text.js';
 import { icon } from './icons.js';
 import { button, callout, link, outsideLink } from './layout.js';
 
-const SECTIONS = { '': 'Overview', services: 'Services', instances: 'Instances', events: 'Events', nodes: 'Nodes' };
+const SECTIONS = {
+  '': 'Overview', services: 'Services', instances: 'Instances', hosts: 'Hosts', events: 'Events', nodes: 'Nodes',
+};
 const TYPING_PAUSE_MS = 150;
 
 const search = { typed: here().query.q ?? '', timer: 0 };

@@ -9,6 +9,7 @@ import { weightButton } from '../actions/weight.js';
 import { read } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { instanceText, serviceText } from '../lib/names.js';
+import { isReserve } from '../lib/own_instances.js';
 import { hostHref, href, instanceHref, serviceHref } from '../lib/place.js';
 import { may, session } from '../lib/session.js';
 import { count, number } from '../lib/text.js';
@@ -22,13 +23,15 @@ const ROWS = 50;
 const FILTERS = {
   '': {},
   up: { status: 'UP', lease: 'ok' },
-  late: { status: 'UP', lease: 'late' },
+  late: { status: 'UP', lease: 'late', not_responding: false },
+  not_responding: { not_responding: true },
   preserved: { status: 'UP', lease: 'preserved' },
   down: { status: 'DOWN' },
   unknown: { status: 'UNKNOWN' },
   starting: { status: 'STARTING' },
   drained: { status: 'OUT_OF_SERVICE', drained: true },
-  out_of_service: { status: 'OUT_OF_SERVICE', drained: false },
+  out_of_service: { status: 'OUT_OF_SERVICE', drained: false, idle: false },
+  idle_reserve: { idle: true },
   drains: { drained: true },
   unreachable: { unreachable: true },
 };
@@ -121,7 +124,8 @@ function row(list, instance) {
       h('p.lead', null,
         !list.query.service && [h('a.owner', { href: serviceHref(service) }, serviceText(service)), ' / '],
         link(instanceHref(instance), id), ' ', labelsOf(instance, 5)),
-      origin && h('p.why', null, 'Copy from ', origin),
+      (origin || isReserve(instance)) &&
+        h('p.why', null, isReserve(instance) ? 'Reserve' : 'Copy', origin && [' from ', origin]),
       instance.why.length > 0 && h('p.why', null, whySentences(instance))),
     cell('Host', endpointOf(instance)),
     cell('Zone', zone && link(href(['instances'], { zone }), zone)),
@@ -141,8 +145,8 @@ export function orphanItem(override) {
   };
 }
 
-/** @param {List} list */
-export function instanceList(list) {
+/** @param {List} list @param {import('../lib/dom.js').Child} [aside] further filters */
+export function instanceList(list, aside) {
   const { page, counts, states, state, after } = list;
   const filters = JSON.stringify(list.query);
   if (selection.of !== filters) clearSelection();
@@ -155,7 +159,7 @@ export function instanceList(list) {
     'State', 'Instance', 'Host', 'Zone', 'Weight', h('span.unseen', null, 'Actions'),
   ];
   return h('section.card', { key: 'instances', 'aria-label': 'Instances' },
-    h('header', null, chips('state', state, choices)),
+    h('header', null, chips('state', state, choices), aside),
     page.instances.length > 0
       ? table('instances', heads, page.instances.map((one) => row(list, one)))
       : note('No instance matches.'),

@@ -81,9 +81,9 @@ export const cell = (label, ...content) => h('td.minor', { 'data-label': label }
  * Links that set one filter. A choice that would find nothing is left out.
  * @param {string} name @param {string} current @param {{value: string, word: string, count: number}[]} choices
  */
-export function chips(name, current, choices) {
+export function chips(name, current, choices, label = 'Filter') {
   const offered = choices.filter(({ value, count }) => count > 0 || value === current || value === '');
-  return h('nav.chips', { 'aria-label': 'Filter' }, offered.map(({ value, word, count }) =>
+  return h('nav.chips', { 'aria-label': label }, offered.map(({ value, word, count }) =>
     h('a', { key: value, href: changed({ [name]: value }), 'aria-current': value === current && 'true' },
       word, ' ', h('b', null, number(count)))));
 }

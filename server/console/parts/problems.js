@@ -1,10 +1,9 @@
 // One item for each problem. An alert, a note, a preservation and a failing instance often tell of the same one.
 /** @import {Alert, Instance, InstancePage, Note, OverdueHost, OwnNode} from '../lib/documents.js' */
-/** @import {Preservation, RegistryEvent, Service, Summary} from '../lib/documents.js' */
+/** @import {Preservation, Summary} from '../lib/documents.js' */
 /** @import {Item} from './layout.js' */
-import { drain } from '../actions/drain.js';
+import { drainHost } from '../actions/drain.js';
 import { perScope, preservationItem } from '../actions/release.js';
-import { retireButton } from '../actions/retire.js';
 import { emptiedServices, keyOf, matching, whatCallersFind } from '../actions/targets.js';
 import { addCallers } from '../calls/problems.js';
 import { instancePath, orNull, read } from '../lib/api.js';
@@ -12,70 +11,28 @@ import { h } from '../lib/dom.js';
 import { instanceText, serviceText } from '../lib/names.js';
 import { hostHref, instanceHref, serviceHref } from '../lib/place.js';
 import { may } from '../lib/session.js';
-import { count, moment, now, sentence } from '../lib/text.js';
+import { count, moment, sentence } from '../lib/text.js';
 import { alertLink, clusterProblems } from './cluster.js';
 import { drainItem, forgottenHosts } from './drains.js';
-import { departureSentence } from './events.js';
 import { flappingItems } from './flapping.js';
 import { button, link } from './layout.js';
-import {
-  countStates, doesNotRespond, LOOKS, lookOf, patienceSentence, serviceSentence, upOf, whySentences,
-} from './states.js';
+import { outageItem } from './outages.js';
+import { lookOf, patienceSentence, whySentences } from './states.js';
 
 const ROWS = 6; // of each kind; a link leads to the rest
 const HOSTS = 3;
+const ALERTS_OF_SERVICES =
+  ['MusterChecksTimeOut', 'MusterServiceMostlySilent', 'MusterServiceFailedOver', 'MusterServiceOnReserve'];
 
-/** @typedef {Item & {service?: string, host?: string | null, none?: boolean, preserves?: boolean, flaps?: boolean,
- *   forgotten?: boolean}} Problem `none`: the service has no working instance. */
-
-/** The services without a working instance, the latest loss first. @param {Summary} summary */
-export async function worstServices(summary) {
-  const age = (/** @type {Service} */ { gone_since: since }) => (since ? now() - Date.parse(since) : 0);
-  /** @type {Service[]} */
-  const ended = summary.health.ended > 0 ? (await read('services', { health: 'ended', limit: 1000 })).services : [];
-  return [...summary.troubled.filter(({ health }) => health !== 'degraded'), ...ended]
-    .sort((a, b) => age(a) - age(b)).slice(0, ROWS);
-}
-
-/** @param {NonNullable<Summary['on_reserve']>} onReserve @returns {Problem} */
-function reserveItem({ services, total }) {
-  const names = services.map((name, at) => [at > 0 && ', ', link(serviceHref(name), serviceText(name))]);
-  return { key: 'on reserve', tone: 'warn', icon: 'warning', title: `${count(total, 'service')} living on the reserve`,
-    text: ['Too few of their own instances work: ', names, total > services.length && ' and more',
-      '. Calls return by themselves when enough do.'] };
-}
-
-/** @param {Service} service @returns {Promise<Problem>} */
-async function serviceItem(service) {
-  const { name, health, instances } = service;
-  const query = { service: name };
-  const head = { ...LOOKS[health], key: name, service: name, none: true };
-  const named = link(serviceHref(name), serviceText(name));
-  const summary = serviceSentence(service, await countStates(service, query));
-  if (instances === 0) {
-    /** @type {{events: RegistryEvent[]}} */
-    const { events } = await read('events', { ...query, order: 'newest', limit: 20 });
-    const last = events.find((event) => event.old_status && !event.new_status);
-    return { ...head, title: [named, ' has no instances left'], aside: retireButton('service', name),
-      text: [summary, last?.cause === 'cancelled' && last.by && ` By ${last.by}.`, departureSentence(events)] };
-  }
-  /** @type {InstancePage} */
-  const { instances: [example] } = await read('instances', { ...query, order: 'health', limit: 1 });
-  return {
-    ...head,
-    host: example?.address,
-    title: [named, upOf(service) > 0 ? ' has no instance that renews' : ' has no instance UP'],
-    text: [(instances > 1 || !example) && [summary, ' '],
-      example && [instances > 1 && 'For example ', link(instanceHref(example), example.id), ': ',
-        whySentences(example)]],
-  };
-}
+/** @typedef {Item & {service?: string, host?: string | null, outage?: boolean, served?: boolean, down?: boolean,
+ *   preserves?: boolean, flaps?: boolean, forgotten?: boolean}} Problem `outage`: it is about a whole service, which
+ *   is `served` if its reserve gets calls, and `down` if callers find no instance that renews. */
 
 /** @param {Instance} instance @returns {Item} */
 function instanceItem(instance) {
   const look = lookOf(instance);
   const name = link(instanceHref(instance), instanceText(instance));
-  const title = [name, doesNotRespond(instance) ? ' does not respond' : ` is ${look.word.toLowerCase()}`];
+  const title = [name, ` is ${look.word.toLowerCase()}`];
   return { ...look, key: keyOf(instance), title, text: whySentences(instance) };
 }
 
@@ -128,7 +85,7 @@ async function overdueItem({ address, host_name: name, instances, up }) {
       up > 0 && ' A drain stops the calls at once.',
       found && names && h('b', null, ` But it takes the last UP instance of ${names} away, `,
         `so callers find ${whatCallersFind(found)}.`)],
-    aside: up > 0 && may('operate') && button('Drain host…', () => drain(matching({ host: address })),
+    aside: up > 0 && may('operate') && button('Drain host…', () => drainHost(address),
       { class: 'small', 'aria-label': `Drain host ${address}` }),
   };
 }
@@ -159,9 +116,9 @@ function merge(problems, item, belongs) {
  * @param {Problem[]} problems @param {Alert} alert */
 function attach(problems, alert) {
   const [name] = alert.names;
-  const services = ['MusterChecksTimeOut', 'MusterServiceMostlySilent'].includes(name) ? alert.services ?? [] : [];
-  const about = problems.filter(({ none, preserves, flaps, forgotten, service }) =>
-    (none && name === 'MusterServiceDown') || (flaps && name === 'MusterInstanceFlapping') ||
+  const services = ALERTS_OF_SERVICES.includes(name) ? alert.services ?? [] : [];
+  const about = problems.filter(({ down, preserves, flaps, forgotten, service }) =>
+    (down && name === 'MusterServiceDown') || (flaps && name === 'MusterInstanceFlapping') ||
     (forgotten && name === 'MusterDrainForgotten') ||
     (preserves && name === 'MusterInstancesPreserved') || (service && services.includes(service)));
   for (const problem of about) {
@@ -171,10 +128,11 @@ function attach(problems, alert) {
   return about.length < Math.max(1, services.length);
 }
 
-/** @param {{summary: Summary, worst: Service[], failing: InstancePage, scopes: Preservation[],
- *   cluster: Parameters<typeof clusterProblems>[0]}} facts
+/** @param {{summary: Summary, outages: import('./outages.js').Outages, failing: InstancePage,
+ *   scopes: Preservation[], cluster: Parameters<typeof clusterProblems>[0]}} facts
  * @returns {Promise<{problems: Item[], cutShort: boolean}>} the worst first, and whether more instances fail */
-export async function loadProblems({ summary, worst, failing, scopes, cluster }) {
+export async function loadProblems({ summary, outages, failing, scopes, cluster }) {
+  const worst = [...outages.worst, ...outages.onReserve];
   const overdue = summary.overdue_hosts.slice(0, HOSTS);
   const preserving = perScope(scopes).slice(0, ROWS);
   const flaps = flappingItems(cluster.flapping).slice(0, ROWS);
@@ -184,15 +142,14 @@ export async function loadProblems({ summary, worst, failing, scopes, cluster })
     !overdue.some(({ address, instances }) => address === one.address && instances > 1) &&
     !(one.lease.state === 'preserved' && preserving.length > 0)));
   const problems = await Promise.all([
-    ...worst.map(serviceItem),
+    ...worst.map((service) => outageItem(service, cluster.own)),
     ...groups.slice(0, ROWS).map((group) => groupItem(group, failing.next !== null, cluster.own)),
   ]);
   // A service whose only instance flaps is down half of the time. Its item then tells of the flapping too.
   for (const item of flaps) {
-    merge(problems, { ...item, flaps: true }, ({ none, service }) => none && service === item.service);
+    merge(problems, { ...item, flaps: true }, ({ outage, service }) => outage && service === item.service);
   }
   problems.push(...forgottenHosts(cluster.drains).map((host) => ({ ...drainItem(host), forgotten: true })));
-  if (summary.on_reserve) problems.push(reserveItem(summary.on_reserve));
   for (const host of overdue) {
     // One silent instance says nothing about its host that its own item lacks.
     const explained = host.instances === 1 && failing.instances.some(({ address }) => address === host.address);

@@ -1,27 +1,41 @@
 /** @import {Service} from '../lib/documents.js' */
+import { orNull, read } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { groupText, partsOf } from '../lib/names.js';
 import { serviceHref } from '../lib/place.js';
-import { ago, number } from '../lib/text.js';
+import { ago, count, number } from '../lib/text.js';
 import { labels } from './labels.js';
-import { badge, link, table } from './layout.js';
-import { gauge, LOOKS, lookOfService, troubleText, worksButFlaps } from './states.js';
+import { link, table } from './layout.js';
+import { lookOfService, ownStates, serviceBadges } from './service_states.js';
+import { gauge, sizeOf, troubleText } from './states.js';
 
 /** @param {Service} service @param {boolean} brief */
 function row(service, brief) {
-  const { states = {}, versions = [], tags = [], more_labels: more } = service;
+  const { failover, versions = [], tags = [], more_labels: more } = service;
   const { name, namespace } = partsOf(service.name);
-  const look = lookOfService(service, states);
+  const [look, states] = [lookOfService(service), ownStates(service)];
+  const reserves = service.instances - sizeOf(states);
   const trouble = service.gone_since ? ['emptied ', ago(service.gone_since)]
-    : [troubleText(states), service.flapping && `${number(service.flapping)} flapping`].filter(Boolean).join(', ');
+    : [troubleText(states), service.flapping && `${number(service.flapping)} flapping`,
+      failover ? `served by ${failover.served_by}` : reserves > 0 && count(reserves, 'reserve')]
+      .filter(Boolean).join(', ');
   return h(`tr.${look.tone}`, { key: service.name },
-    h('td.state', null, badge(look), worksButFlaps(service) && h('div', null, badge(LOOKS.flapping))),
+    h('td.state', null, serviceBadges(service).map((one) => h('div', null, one))),
     h('td.subject', null,
       h('p.lead', null, link(serviceHref(service.name), name), ' ', labels(versions, tags, brief ? 2 : 8, more)),
       namespace && h('p.why', null, groupText(service.name))),
-    h('td.share', null, h('b', null, number(states.up)), ` of ${number(service.instances)}`),
+    h('td.share', null, h('b', null, number(states.up)), ` of ${number(sizeOf(states))}`),
     !brief && h('td.pictured', null, gauge(states)),
     !brief && h('td.why', null, trouble));
+}
+
+/** Reads a page of the services in these states, the worst first. A node of 0.6.0 knows only their health.
+ * @param {string[]} states @param {import('../lib/place.js').Query} query
+ * @returns {Promise<import('../lib/documents.js').ServicePage>} */
+export async function readServices(states, query) {
+  const health = states.filter((state) => !['not_responding', 'failed_over', 'on_reserve'].includes(state)).join(',');
+  return await read('services', { ...query, state: states.join(',') }).catch(orNull(400)) ??
+    read('services', { ...query, health });
 }
 
 /** @param {Service[]} services with their details */

@@ -1,5 +1,5 @@
-// How the states of instances and services look, and the sentences that say why, since when, and who decided.
-/** @import {Counts, Instance, Override, ServiceState, States, Why} from '../lib/documents.js' */
+// How the states of instances look, and the sentences that say why, since when, and who decided.
+/** @import {Counts, Instance, Override, States, Why} from '../lib/documents.js' */
 /** @import {Look} from './layout.js' */
 import { read } from '../lib/api.js';
 import { h } from '../lib/dom.js';
@@ -9,26 +9,28 @@ import { count, duration, moment, now, number, stopped } from '../lib/text.js';
 export const STATES = {
   up: { tone: 'good', icon: 'up', word: 'Up' },
   late: { tone: 'warn', icon: 'late', word: 'Late' },
+  not_responding: { tone: 'bad', icon: 'late', word: 'Not responding' },
   preserved: { tone: 'warn', icon: 'preserved', word: 'Preserved' },
   down: { tone: 'bad', icon: 'down', word: 'Down' },
   unknown: { tone: 'warn', icon: 'warning', word: 'Unknown' },
   starting: { tone: 'paused', icon: 'starting', word: 'Starting' },
   drained: { tone: 'paused', icon: 'paused', word: 'Drained' },
   out_of_service: { tone: 'paused', icon: 'paused', word: 'Out of service' },
+  idle_reserve: { tone: 'quiet', icon: 'paused', word: 'Idle reserve' },
 };
 
-/** @type {Record<string, Look>} by state, cause, or health of a service */
+/** @type {Record<string, Look>} by the state of an instance or a service, or by a cause */
 export const LOOKS = {
   ...STATES,
   check_pending: STATES.starting,
-  idle_reserve: { tone: 'paused', icon: 'paused', word: 'Idle reserve' },
   unreachable: STATES.down,
   suspected: { tone: 'warn', icon: 'warning', word: 'May be dead' },
   gone: { tone: 'bad', icon: 'gone', word: 'Gone' },
   ended: { tone: 'bad', icon: 'removed', word: 'Ended' },
   degraded: { tone: 'warn', icon: 'warning', word: 'Degraded' },
   flapping: { tone: 'warn', icon: 'changed', word: 'Flapping' },
-  unresponsive: { tone: 'bad', icon: 'late', word: 'No response' },
+  failed_over: { tone: 'bad', icon: 'reserve', word: 'Failed over' },
+  on_reserve: { tone: 'warn', icon: 'reserve', word: 'On reserve' },
   reduced: { tone: 'paused', icon: 'paused', word: 'Reduced' },
   ok: { tone: 'good', icon: 'up', word: 'OK' },
 };
@@ -39,22 +41,16 @@ export function stateOf({ status, lease, override }) {
   return status === 'UP' && lease.state !== 'ok' ? lease.state : status.toLowerCase();
 }
 
-/** @param {Instance} instance */
-export const lookOf = (instance) => STATES[stateOf(instance)] ?? STATES.unknown;
-
 /** Whether callers get the instance although its check times out. @param {Instance} instance */
 export const doesNotRespond = (instance) =>
   stateOf(instance) === 'late' && Boolean(instance.check) && instance.check?.kind !== 'ttl';
 
-/** Says more than "degraded" where it can. @param {ServiceState} service @param {States} states */
-export function lookOfService({ health, flapping }, states) {
-  if (health !== 'degraded') return LOOKS[health];
-  if (states.up === 0 && states.late > 0) return LOOKS.unresponsive;
-  return flapping ? LOOKS.flapping : LOOKS.degraded;
+/** @param {Instance} instance */
+export function lookOf(instance) {
+  if (doesNotRespond(instance)) return STATES.not_responding;
+  if (instance.why.some(({ cause }) => cause === 'idle_reserve')) return STATES.idle_reserve;
+  return STATES[stateOf(instance)] ?? STATES.unknown;
 }
-
-/** Whether no instance fails now, although one is flapping. @param {ServiceState} service */
-export const worksButFlaps = ({ health, flapping }) => Boolean(flapping) && ['ok', 'reduced'].includes(health);
 
 /** The counts of the API overlap: a crashed instance is DOWN, unreachable and late. Where they leave the states open,
  * this asks the node. @param {Counts} counts @param {import('../lib/place.js').Query} scope what they are about
@@ -70,8 +66,11 @@ export async function countStates(counts, scope) {
   const late = Math.min(ofUp.late, UP);
   const preserved = Math.min(ofUp.preserved, UP - late);
   const drained = Math.min(ofOut.drained, OUT_OF_SERVICE);
-  return { up: UP - late - preserved, late, preserved, down: DOWN, unknown: UNKNOWN, starting: STARTING, drained,
-    out_of_service: OUT_OF_SERVICE - drained };
+  const silent = Math.min(counts.not_responding ?? 0, late);
+  const idle = Math.min(counts.reserves?.idle ?? 0, OUT_OF_SERVICE - drained);
+  return { up: UP - late - preserved, late: late - silent, not_responding: silent, preserved, down: DOWN,
+    unknown: UNKNOWN, starting: STARTING, drained, out_of_service: OUT_OF_SERVICE - drained - idle,
+    idle_reserve: idle };
 }
 
 /** How long callers get an instance whose check times out while its service fails open.
@@ -101,8 +100,8 @@ export function overrideSentence({ value, by, forwarded, reason, until, owner, d
   if (drains) return drains.map((one) => [overrideSentence(one, null), ' ']);
   return [
     value === 'OUT_OF_SERVICE' ? 'Drained' : `Set to ${value}`,
-    owner && ` for ${owner}`,
     by && [forwarded ? ' ' : ' by ', h('b', null, by)],
+    owner && ` (owner: ${owner})`,
     since && [' at ', moment(since)], reason ? [': ', quoted(reason), '. '] : ', without a reason. ',
     until ? ['Ends at ', moment(until), '.'] : 'It has no end.',
   ];
@@ -137,7 +136,8 @@ export function whySentence(instance, { cause, since, by }) {
       if (instance.check) return ['Its check has timed out', from, '.', called];
       return ['Its heartbeat is overdue', from, ` at ${node}, which expects one every ${interval}.`, called];
     case 'preserved':
-      return ['Preserved', from, '. Its lease ran out, but it stays listed, since the network may be at fault. ',
+      return ['It has been preserved', from,
+        '. Its lease ran out, but it stays listed, since the network may be at fault. ',
         `It last renewed at ${node}.`, called];
     default:
       return [cause, from, '.'];
@@ -151,26 +151,18 @@ export const causesOf = ({ why, unreachable }) => why.filter(({ cause }) => !(un
 export const whySentences = (instance) =>
   causesOf(instance).map((why, index) => [index > 0 && ' ', whySentence(instance, why)]);
 
-/** @param {Counts} counts */
-export const upOf = (counts) => counts.statuses.UP ?? 0;
-
 /** "2 down, 1 drained", or "" if all is well. @param {States} states */
 export const troubleText = (states) => Object.keys(STATES).filter((state) => state !== 'up' && states[state] > 0)
-  .map((state) => `${number(states[state])} ${STATES[state].word.toLowerCase()}`).join(', ');
+  .map((state) => (state === 'idle_reserve' ? count(states[state], 'idle reserve')
+    : `${number(states[state])} ${STATES[state].word.toLowerCase()}`)).join(', ');
 
 /** @param {States} states */
-const sizeOf = (states) => Object.values(states).reduce((sum, n) => sum + n, 0);
+export const sizeOf = (states) => Object.values(states).reduce((sum, n) => sum + n, 0);
 
 /** @param {States} states */
-export function shareText(states) {
+export function shareText(states, noun = 'instance') {
   const trouble = troubleText(states);
-  return `${number(states.up)} of ${count(sizeOf(states), 'instance')} up${trouble && `; ${trouble}`}.`;
-}
-
-/** @param {ServiceState} service @param {States} states */
-export function serviceSentence(service, states) {
-  const end = service.health === 'ended' ? 'was deregistered' : 'left';
-  return service.gone_since ? [`Its last instance ${end} at `, moment(service.gone_since), '.'] : shareText(states);
+  return `${number(states.up)} of ${count(sizeOf(states), noun)} up${trouble && `; ${trouble}`}.`;
 }
 
 const PIPS_MAX = 20;
@@ -178,7 +170,7 @@ const PIPS_MAX = 20;
 /** One pip for each instance, or a bar if there are many. A text beside it must say the same. @param {States} states */
 export function gauge(states) {
   const parts = { good: 0, warn: 0, paused: 0, bad: 0, quiet: 0 };
-  for (const [state, { tone }] of Object.entries(STATES)) parts[tone] += states[state];
+  for (const [state, { tone }] of Object.entries(STATES)) parts[tone] += states[state] ?? 0;
   return h(sizeOf(states) > PIPS_MAX ? 'span.gauge' : 'span.gauge.pips', { 'aria-hidden': 'true' },
     Object.entries(parts).map(([tone, n]) => n > 0 && h(`i.${tone}`, { style: `--count: ${n}` })));
 }
