@@ -25,8 +25,8 @@ from tab import Tab
 from browser import Chromium
 from cluster import Cluster, Node, free_port
 from credentials import Credentials
-from muster_command import binary, url
-from musterd import eventually
+from muster_command import binary, register, url
+from musterd import Daemon, eventually
 from pictures import take
 
 CONFIG = """checks.allow = ["127.0.0.0/8"]
@@ -40,17 +40,17 @@ BEAT_S = 8  # the pauses are part of the story: they give each state its width i
 CRASHES = 4
 LOST_HOST = 4
 GOOD, BROKEN = "3.1.0", "3.2.0"
-ACTORS = 6  # the services with real processes; the others only fill the registry
+ACTORS = 8  # the services with real processes; the others only fill the registry
 FORGOTTEN_HOST, DRAINED = "10.0.1.4", 17
-CALLS = {"orders": ("db", "payments"), "payments": ("db",), "mailer": ("ordres",)}
+CALLS = {"orders": ("db", "payments", "stock"), "payments": ("db",), "search": ("db",), "mailer": ("ordres", "login")}
 CALLER = """import muster, signal, sys
 client = muster.Client(caller_name=sys.argv[1])
 for service in sys.argv[2:]:
     client.on_change(service, lambda listing: None)
 signal.pause()"""
-HISTORY_LINES_MAX = 24
+HISTORY_LINES_MAX = 28
 # The text of the overview's items that can be read without scrolling.
-FIRST_SCREEN = """[...document.querySelectorAll('.items li')]
+FIRST_SCREEN = """[...document.querySelectorAll('h1, .items li, .story li')]
   .filter((one) => one.getBoundingClientRect().bottom <= innerHeight).map((one) => one.innerText).join('\\n')"""
 
 
@@ -120,6 +120,21 @@ class Night:
             self.stack.enter_context(program)
             self.stack.callback(program.kill)
 
+    def import_a_reserve(self) -> None:
+        """Another region has two of the services. The nodes never probe its addresses."""
+        west = self.stack.enter_context(Daemon())
+        for service in ("stock", "login"):
+            for number in (1, 2):
+                register(west, service, f"{service}-w{number}", address=f"10.9.0.{number}", port=8080)
+        command = [str(Path(binary()).with_name("muster-sync")), "import", f"muster://127.0.0.1:{west.port}",
+                   "--link=west", "--service=stock", "--service=login", "--reserve"]
+        link = self.stack.enter_context(subprocess.Popen(command, env=self.environment, stderr=subprocess.DEVNULL))
+        self.stack.callback(link.kill)
+
+        def check() -> None:
+            assert self.nodes[0].get("/v1/instances?idle=true").json()["total"] == 4
+        eventually(PATIENCE_S, check)
+
     def open_the_shop(self) -> None:
         self.fill_the_registry()
         self.start_the_callers()
@@ -131,6 +146,9 @@ class Night:
         for service in ("catalog", "search"):
             for host in (1, 3, LOST_HOST):
                 self.start(f"{service}-{host}", host, "1.9.0")
+        for name in ("stock-1", "login-1"):
+            self.start(name, 2, "4.0.1")
+        self.import_a_reserve()
         self.ports["db-1"] = free_port()
         self.serve("db-1", 9)
         eventually(PATIENCE_S, lambda: socket.create_connection((address_of(9), self.ports["db-1"])).close())
@@ -169,6 +187,16 @@ class Night:
             self.programs["mailer-1"].wait(PATIENCE_S)
         self.start("mailer-1", 3, "0.9.2")
 
+    def fail_over_and_back(self) -> None:
+        self.programs["login-1"].kill()
+        self.wait_for("login-1", "DOWN|absent")
+        time.sleep(2 * BEAT_S)
+        self.start("login-1", 2, "4.0.1")
+
+    def fail_over_for_good(self) -> None:
+        self.programs["stock-1"].kill()
+        self.wait_for("stock-1", "DOWN|absent")
+
     def hang_the_database(self) -> None:
         self.programs["db-1"].send_signal(signal.SIGSTOP)
         self.wait_for("db-1", "UP late")
@@ -196,8 +224,8 @@ class Night:
 
     def play(self) -> None:
         acts = [self.open_the_shop, self.drain_a_host, self.deploy, self.deploy_a_broken_version,
-                self.fail_at_each_start, self.lose_a_host, self.lose_a_node, self.restart_the_nodes,
-                self.hang_the_database]
+                self.fail_at_each_start, self.fail_over_and_back, self.lose_a_host, self.lose_a_node,
+                self.restart_the_nodes, self.fail_over_for_good, self.hang_the_database]
         for number, act in enumerate(acts, 1):
             print(f"act {number} of {len(acts)}", flush=True)
             act()
@@ -220,8 +248,9 @@ class Night:
     @staticmethod
     def check_problems(shown: str) -> None:
         """What lasts must be named without a look into the history. No advice may take the database away."""
-        problems = [rf"payments-2 is flapping:? {GOOD} → {BROKEN}; crashing since \S+, {CRASHES} times",
-                    r"mailer-\d is flapping", "db-1 does not respond",
+        problems = [f"payments-2 is flapping(?=.{{0,100}}{GOOD} → {BROKEN})(?=.{{0,100}} {CRASHES} times)",
+                    r"mailer-\d is flapping", "db .{0,30}not responding",
+                    r"stock .{0,30}failed over.{0,80}ts reserve \(west\) serves its callers",
                     rf"Host {FORGOTTEN_HOST}\D+{DRAINED} instances, drained by alice .{{1,20}} ago, no end"]
         text = " ".join(shown.split())
         missing = [problem for problem in problems if not re.search(problem, text)]
@@ -230,14 +259,17 @@ class Night:
     def check_first_look(self, node: Node, tab: Tab) -> None:
         status = self.muster("status", "--nodes", url(node))
         self.check_problems(status)
-        assert "The failure of db affects orders, payments." in status, status
+        assert "The failure of db affects orders, payments, search." in status, status
         why = self.muster("why", "payments", "--nodes", url(node))
         assert re.search(f"Instance +payments payments-2\nFlapping +{GOOD} → {BROKEN}", why), why
         why = self.muster("why", "db", "--nodes", url(node))
-        assert re.search("Affects +orders, payments\n", why), why
+        assert re.search("Affects +orders, payments, search\n", why), why
+        why = self.muster("why", "orders", "--nodes", url(node))
+        assert re.search(r"Calls +db \(not responding\), payments \(flapping\), stock \(failed over\)", why), why
         tab.open(f"{url(node)}/ui/")
         tab.sees("Needs attention", "History", "Likely mistake: no service is called ordres")
         self.check_problems(tab.run(FIRST_SCREEN))
+        assert tab.text("h1") == "db is not responding", tab.text("h1")
         assert "Affects orders, payments" in tab.run(FIRST_SCREEN), tab.run(FIRST_SCREEN)
         assert not tab.errors(), tab.errors()
 
@@ -249,8 +281,9 @@ class Night:
         assert not tab.errors(), tab.errors()
 
     def take_pictures(self, tab: Tab, folder: Path) -> None:
-        pages = {"overview": "", "services": "services", "host": f"hosts/{address_of(LOST_HOST)}", "events": "events",
-                 **{name: f"services/{name}" for name in ("orders", "payments", "db", "catalog")}}
+        pages = {"overview": "", "services": "services", "hosts": "hosts",
+                 "host": f"hosts/{address_of(LOST_HOST)}", "events": "events",
+                 **{name: f"services/{name}" for name in ("orders", "payments", "db", "stock", "catalog")}}
         for name, page in pages.items():
             tab.open("about:blank")
             tab.open(f"{url(self.nodes[0])}/ui/#/{page}")
@@ -262,7 +295,7 @@ class Night:
             tab.press(key)
         tab.look((1280, 640))
         tab.picture(folder / "history.png")  # for docs/guides
-        commands = ["status", "history", "services", "why payments", "why db"]
+        commands = ["status", "history", "services", "why payments", "why db", "why stock", "why orders"]
         text = "".join(f"$ muster {command}\n{self.muster(*command.split())}\n" for command in commands)
         (folder / "cli.txt").write_text(text, encoding="utf-8")
 

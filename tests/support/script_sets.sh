@@ -237,7 +237,7 @@ run_console() {
 
 run_night() {
   install_test_packages "${demo_test_packages[@]}"
-  [ -n "${MUSTERD:-}" ] || need_build release musterd muster_cli
+  [ -n "${MUSTERD:-}" ] || need_build release musterd muster_cli muster_sync
   export MUSTERD="${MUSTERD:-$root/build/release/bin/musterd}" PYTHONDONTWRITEBYTECODE=1
   run_test exec python3 tests/console/night.py "$@"
 }
