@@ -87,6 +87,7 @@ Register an instance of a service, renew it, find it, remove it:
 /v1/services            all services, and how many instances each has
 /v1/services/{service}  its instances; ?status=UP&zone=a&meta.version=2 filters them
 /v1/instances           a search in all services; ?q=10.0.0.7, ?health=failing or ?drained=true
+/v1/hosts               the addresses that have instances, with their states and drains
 /v1/summary             how many instances are in which state, and which services are in trouble
 /v1/whoami              your identity and roles
 /v1/watch               a stream of changes, for curl -N or a browser's EventSource; ?service=demo selects services

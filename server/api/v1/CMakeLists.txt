@@ -16,6 +16,7 @@ target_sources(muster_api PRIVATE
   recovery.cpp
   replaced_elsewhere.cpp
   search/counts.cpp
+  search/host_rows.cpp
   search/hosts.cpp
   search/instance_row.cpp
   search/instance_search.cpp

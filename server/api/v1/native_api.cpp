@@ -37,6 +37,7 @@ constexpr Route<RouteHandler> routes[] = {
     {"/v1/services/{service}/instances/{id}/metadata", Method::delete_, Role::register_or_operate,
      &Writes::undo_metadata},
     {"/v1/instances", Method::get, Role::read, &Reads::instances},
+    {"/v1/hosts", Method::get, Role::read, &Reads::hosts},
     {"/v1/summary", Method::get, Role::read, &Reads::summary},
     {"/v1/whoami", Method::get, Role::open, &Reads::whoami},
     {"/v1/watch", Method::get, Role::read, &Watches::open},

@@ -77,6 +77,10 @@ void Reads::instances(const ExchangePtr& exchange) {
   if (!refused_until_ready(*exchange)) searches_.instances(exchange);
 }
 
+void Reads::hosts(const ExchangePtr& exchange) {
+  if (!refused_until_ready(*exchange)) searches_.hosts(exchange);
+}
+
 void Reads::summary(const ExchangePtr& exchange) {
   if (refused_until_ready(*exchange) || refused_parameters(*exchange)) return;
   searches_.summary(exchange, documents_.certificate_expiry());

@@ -32,6 +32,7 @@ class Reads {
   void service(const ExchangePtr& exchange);
   void instance(const ExchangePtr& exchange);
   void instances(const ExchangePtr& exchange);
+  void hosts(const ExchangePtr& exchange);
   void summary(const ExchangePtr& exchange);
   void whoami(const ExchangePtr& exchange);
   void self_preservation(const ExchangePtr& exchange);

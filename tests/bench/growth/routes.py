@@ -53,7 +53,7 @@ READS = [
         services/$service/instances/n$n instances?limit=20 instances?service=$service&limit=8 instances?host=$ip
         instances?id=n$n instances?q=127.1.0.77:8080 instances?health=failing&limit=5
         instances?meta.number=$n instances?address=127.1.0.0/30 instances?service=stray summary whoami
-        self-preservation overrides
+        hosts?limit=20 self-preservation overrides
         overrides?host=$ip node peers diff alerts snapshot events?limit=20 events?id=n$n&limit=1
         watchers?service=beats calls calls?service=beats"""),
     "main 4 GET /v1/services/stray$n", *each("stream 2 GET /v1/watch", "?service=$service ?vip=e$n ?"),

@@ -13,6 +13,7 @@ void Counts::add(const InstanceFacts& instance) {
   ++statuses[static_cast<std::size_t>(instance.status)];
   late += instance.lease == core::LeaseState::late ? 1 : 0;
   late_up += instance.lease == core::LeaseState::late && instance.status == core::Status::up ? 1 : 0;
+  not_responding += instance.is_not_responding() ? 1 : 0;
   preserved += instance.lease == core::LeaseState::preserved ? 1 : 0;
   preserved_up += instance.lease == core::LeaseState::preserved && instance.status == core::Status::up ? 1 : 0;
   unreachable += instance.unreachable ? 1 : 0;
@@ -32,6 +33,7 @@ void Counts::add(const Counts& other) {
   for (std::size_t status = 0; status < statuses.size(); ++status) statuses[status] += other.statuses[status];
   late += other.late;
   late_up += other.late_up;
+  not_responding += other.not_responding;
   preserved += other.preserved;
   preserved_up += other.preserved_up;
   unreachable += other.unreachable;

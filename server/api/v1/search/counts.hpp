@@ -22,10 +22,13 @@ struct InstanceFacts {
   bool overridden = false;  ///< its status or its metadata
   bool eureka = false;      ///< it has registered through that API
   bool suspected = false;   ///< a newer instance may have taken its address
+  bool probed = false;      ///< the nodes run a check against it
   bool reserve = false;
   bool idle = false;  ///< a reserve that is not needed
 
   InstanceHealth health() const;
+  /// Whether it is UP although its check times out.
+  bool is_not_responding() const { return probed && status == core::Status::up && lease == core::LeaseState::late; }
   bool operator==(const InstanceFacts&) const = default;
 };
 
@@ -34,6 +37,7 @@ struct Counts {
   core::StatusCounts statuses{};
   std::size_t late = 0;
   std::size_t late_up = 0;
+  std::size_t not_responding = 0;  ///< a part of `late_up`
   std::size_t preserved = 0;
   std::size_t preserved_up = 0;
   std::size_t unreachable = 0;

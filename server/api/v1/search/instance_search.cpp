@@ -62,7 +62,9 @@ bool InstanceSearch::passes(const InstanceFacts& facts) const {
          query_.lease.passes(facts.lease) && query_.health.passes(facts.health()) &&
          query_.drained.value_or(facts.drained) == facts.drained &&
          query_.unreachable.value_or(facts.unreachable) == facts.unreachable &&
-         query_.overridden.value_or(facts.overridden) == facts.overridden;
+         query_.overridden.value_or(facts.overridden) == facts.overridden &&
+         query_.reserve.value_or(facts.reserve) == facts.reserve && query_.idle.value_or(facts.idle) == facts.idle &&
+         query_.not_responding.value_or(facts.is_not_responding()) == facts.is_not_responding();
 }
 
 SegmentRows InstanceSearch::by_facts(const core::LeasedSegment& leased, const SegmentFacts& facts) const {

@@ -61,12 +61,12 @@ std::optional<Problem> read_order(std::string_view value, PageOrder& out) {
 
 /// Reads the parameters that all pages have, and leaves out the others. `out.order` must be set.
 std::optional<Problem> read_page(const Query& query, PageQuery& out) {
-  const bool of_services = out.order == PageOrder::services;
+  const bool of_services = out.order == PageOrder::services || out.order == PageOrder::service_states;
   std::span<const std::string_view> healths = instance_healths;
   if (of_services) healths = service_healths;
   Query single;  // the lists of a page can be repeated, as `status` of a service can
   for (const auto& [name, value] : query) {
-    if (name != "health" && name != "status" && name != "lease") single.emplace_back(name, value);
+    if (name != "health" && name != "status" && name != "lease" && name != "state") single.emplace_back(name, value);
     if (auto problem = name == "health" ? read_choices(name, value, healths, out.health) : std::nullopt) return problem;
   }
   return read_each_once(single, [&](const std::string& name, const std::string& value) -> std::optional<Problem> {
@@ -104,14 +104,18 @@ bool read_exact(const std::string& name, const std::string& value, InstanceQuery
 
 std::optional<Problem> read_state(const std::string& name, const std::string& value, InstanceQuery& out) {
   static constexpr std::array<std::string_view, 3> lease_states{"ok", "late", "preserved"};
-  static constexpr std::array<std::string_view, 17> names{
-      "q",      "service", "id",          "address",    "host",  "zone",  "meta.KEY", "status",   "lease",
-      "health", "drained", "unreachable", "overridden", "order", "limit", "after",    "renews_at"};
+  static constexpr std::array<std::string_view, 20> names{
+      "q",      "service", "id",        "address", "host",        "zone",          "meta.KEY",
+      "status", "lease",   "health",    "drained", "unreachable", "overridden",    "order",
+      "limit",  "after",   "renews_at", "reserve", "idle",        "not_responding"};
   if (name == "status") return read_statuses(value, out.filter);
   if (name == "lease") return read_choices(name, value, lease_states, out.lease);
   if (name == "drained") return read_either(name, value, "false", "true", out.drained.emplace());
   if (name == "unreachable") return read_either(name, value, "false", "true", out.unreachable.emplace());
   if (name == "overridden") return read_either(name, value, "false", "true", out.overridden.emplace());
+  if (name == "reserve") return read_either(name, value, "false", "true", out.reserve.emplace());
+  if (name == "idle") return read_either(name, value, "false", "true", out.idle.emplace());
+  if (name == "not_responding") return read_either(name, value, "false", "true", out.not_responding.emplace());
   if (name == "order") return read_order(value, out.order);
   return unknown_parameter(name, names);
 }
@@ -127,19 +131,30 @@ std::string cursor_text(PageOrder order, std::size_t rank, std::string_view serv
 }
 
 bool asks_for_page(const Query& query) {
-  return std::any_of(query.begin(), query.end(),
-                     [](const auto& each) { return is_page_parameter(each.first) || each.first == "details"; });
+  return std::any_of(query.begin(), query.end(), [](const auto& each) {
+    return is_page_parameter(each.first) || each.first == "details" || each.first == "state";
+  });
 }
 
 std::optional<Problem> read_services_query(const Query& query, PageQuery& out) {
-  static constexpr std::array<std::string_view, 5> names{"limit", "after", "q", "health", "details"};
+  static constexpr std::array<std::string_view, 6> names{"limit", "after", "q", "health", "details", "state"};
   for (const auto& [name, value] : query) {
     if (name == "wait_ms") return query_problem(name, "A page cannot wait. Poll it with If-None-Match instead.");
     if (std::ranges::count(names, name) == 0) return unknown_parameter(name, names);
+    if (name != "state") continue;
+    out.order = PageOrder::service_states;
+    if (auto problem = read_choices(name, value, service_states, out.states)) return problem;
   }
   auto problem = read_page(query, out);
   for (std::string& word : out.words) word = model::name_without_slashes(word);
   return problem;
+}
+
+std::optional<Problem> read_hosts_query(const Query& query, PageQuery& out) {
+  out.order = PageOrder::hosts;
+  for (const auto& [name, value] : query)
+    if (!is_page_parameter(name)) return unknown_parameter(name, page_parameters);
+  return read_page(query, out);
 }
 
 std::optional<Problem> read_instance_query(const Query& query, InstanceQuery& out) {

@@ -9,6 +9,9 @@
 
 #include "proto/v1/json_writer.hpp"
 #include "proto/v1/nearest.hpp"
+#include "proto/v1/write.hpp"
+#include "server/api/v1/instance_document.hpp"
+#include "server/api/v1/search/host_rows.hpp"
 #include "server/api/v1/search/hosts.hpp"
 #include "server/api/v1/search/instance_row.hpp"
 #include "server/api/v1/search/instance_search.hpp"
@@ -29,23 +32,42 @@ void write_state_counts(JsonWriter& out, const Counts& counts) {
       out.count(model::to_string(static_cast<model::Status>(status)), counts.statuses[status]);
   out.close_object().count("late", counts.late).count("preserved", counts.preserved);
   out.count("unreachable", counts.unreachable).count("drained", counts.drained);
+  if (counts.not_responding > 0) out.count("not_responding", counts.not_responding);
   if (counts.reserves_idle + counts.reserves_in_use == 0) return;
   out.key("reserves").open_object().count("idle", counts.reserves_idle).count("in_use", counts.reserves_in_use);
   out.close_object();
 }
 
-std::size_t rank_of(const ServiceRow& service) {
-  return static_cast<std::size_t>(service.health());
+std::size_t rank_of(const ServiceRow& service, PageOrder order = PageOrder::services) {
+  return order == PageOrder::service_states ? static_cast<std::size_t>(service.state())
+                                            : static_cast<std::size_t>(service.health());
 }
 
+std::string_view state_name(const ServiceRow& service) {
+  return service_states[rank_of(service, PageOrder::service_states)];
+}
+
+bool has_state_beyond_health(const ServiceRow& service) {
+  return state_name(service) != service_healths[rank_of(service)];
+}
+
+/// `coarse` counts the instances that are not responding as late, and idle reserves as out of service.
+enum class StateDetail : std::uint8_t { coarse, fine };
+
 /// Unlike the other counts, these have each instance once.
-void write_states(JsonWriter& out, const Counts& counts) {
+void write_states(JsonWriter& out, const Counts& counts, StateDetail detail) {
   const auto of = [&](core::Status status) -> std::size_t { return counts.statuses[static_cast<std::size_t>(status)]; };
-  out.key("states").open_object().count("up", counts.up() - counts.late_up - counts.preserved_up);
-  out.count("late", counts.late_up).count("preserved", counts.preserved_up).count("down", of(core::Status::down));
+  const std::size_t silent = detail == StateDetail::fine ? counts.not_responding : 0;
+  const std::size_t idle = detail == StateDetail::fine ? counts.reserves_idle : 0;
+  out.open_object().count("up", counts.up() - counts.late_up - counts.preserved_up);
+  out.count("late", counts.late_up - silent)
+      .count("preserved", counts.preserved_up)
+      .count("down", of(core::Status::down));
   out.count("unknown", of(core::Status::unknown)).count("starting", of(core::Status::starting));
   out.count("drained", counts.drained_out_of_service);
-  out.count("out_of_service", of(core::Status::out_of_service) - counts.drained_out_of_service).close_object();
+  out.count("out_of_service", of(core::Status::out_of_service) - counts.drained_out_of_service - idle);
+  if (detail == StateDetail::fine) out.count("not_responding", silent).count("idle_reserve", idle);
+  out.close_object();
 }
 
 void write_disruption(JsonWriter& out, const DisruptedService& service) {
@@ -67,6 +89,7 @@ std::string service_text(const ServiceRow& service, const ServiceMatches* matche
   out.open_object();
   if (matches == nullptr) out.text("name", service.name);
   out.text("health", service_healths[rank_of(service)]);
+  if (has_state_beyond_health(service)) out.text("state", state_name(service));
   write_state_counts(out, service.counts);
   out.count("eureka", service.counts.eureka);
   if (service.flapping > 0) out.count("flapping", service.flapping);
@@ -76,20 +99,22 @@ std::string service_text(const ServiceRow& service, const ServiceMatches* matche
   if (service.disruption != nullptr) write_disruption(out, *service.disruption);
   if (matches != nullptr) out.count("matched", matches->matched).count("matched_up", matches->matched_up);
   if (details_from != nullptr) {
-    write_states(out, service.counts);
+    write_states(out.key("states"), service.counts, StateDetail::coarse);
+    write_states(out.key("own_states"), own_counts_of(*details_from, service), StateDetail::fine);
     labels_of(*details_from, service.name).write(out);
   }
   out.close_object();
   return text;
 }
 
-/// Returns the services that pass, ordered by health and then by name.
+/// Returns the services that pass, ordered by health or state, and then by name.
 std::vector<const ServiceRow*> worst_first(const std::vector<ServiceRow>& services, const PageQuery& query) {
-  std::array<std::vector<const ServiceRow*>, service_healths.size()> by_rank;
+  std::array<std::vector<const ServiceRow*>, service_states.size()> by_rank;
   for (const ServiceRow& service : services) {
     const auto is_in_name = [&](const std::string& word) { return service.name.find(word) != std::string_view::npos; };
-    if (query.health.passes(service.health()) && std::all_of(query.words.begin(), query.words.end(), is_in_name))
-      by_rank[rank_of(service)].push_back(&service);
+    if (query.health.passes(service.health()) && query.states.passes(service.state()) &&
+        std::all_of(query.words.begin(), query.words.end(), is_in_name))
+      by_rank[rank_of(service, query.order)].push_back(&service);
   }
   std::vector<const ServiceRow*> out;
   for (const auto& rows : by_rank) out.insert(out.end(), rows.begin(), rows.end());
@@ -150,6 +175,39 @@ void write_on_reserve(JsonWriter& out, const std::vector<ServiceRow>& services) 
   if (total > 0) out.close_array().count("total", total).close_object();
 }
 
+/// Writes nothing if the counts by health say the same.
+void write_service_states(JsonWriter& out, const std::vector<ServiceRow>& services) {
+  const auto differs = [](const ServiceRow& one) { return one.disruption != nullptr && has_state_beyond_health(one); };
+  if (std::ranges::none_of(services, differs)) return;
+  std::array<std::size_t, service_states.size()> counts{};
+  for (const ServiceRow& service : services) ++counts[rank_of(service, PageOrder::service_states)];
+  out.key("service_states").open_object();
+  for (std::size_t rank = 0; rank < counts.size(); ++rank) out.count(service_states[rank], counts[rank]);
+  out.close_object();
+}
+
+std::string host_text(const HostRow& host) {
+  std::string text;
+  JsonWriter out(text);
+  out.open_object().text("address", host.address).text_or_null("host_name", host.name);
+  out.text("health", instance_healths[static_cast<std::size_t>(host.health)]).count("instances", host.counts.instances);
+  write_states(out.key("states"), host.counts, StateDetail::fine);
+  out.key("services").open_array();
+  for (const std::string_view service : host.services) out.text(service);
+  out.close_array()
+      .count("services_total", host.services_total)
+      .count("absent_drains", host.absent_drains)
+      .key("drain");
+  if (host.drained) {
+    muster::v1::write_override(out.open_object(), override_out(*host.drained));
+    out.close_object();
+  } else {
+    out.null();
+  }
+  out.close_object();
+  return text;
+}
+
 }  // namespace
 
 Page summary_page(const RegistryMoment& moment, core::WallMs certificate_expiry_ms) {
@@ -170,7 +228,9 @@ Page summary_page(const RegistryMoment& moment, core::WallMs certificate_expiry_
   for (std::size_t rank = 0; rank < by_health.size(); ++rank) out.count(service_healths[rank], by_health[rank]);
   out.close_object().key("troubled").open_array();
   std::size_t written = 0;
-  for (const ServiceRow* service : worst_first(services, {})) {
+  PageQuery by_state;
+  by_state.order = PageOrder::service_states;
+  for (const ServiceRow* service : worst_first(services, by_state)) {
     const bool has_failed = service->disruption != nullptr && service->disruption->has_failed();
     if (service->health() > ServiceHealth::degraded && !(has_failed && service->counts.instances > 0)) continue;
     if (++written > troubled_services_max) break;
@@ -178,6 +238,7 @@ Page summary_page(const RegistryMoment& moment, core::WallMs certificate_expiry_
   }
   write_overdue_hosts(out.close_array().key("overdue_hosts"), moment);
   write_on_reserve(out, services);
+  write_service_states(out, services);
   out.key("certificate");
   if (certificate_expiry_ms == 0)
     out.null();
@@ -191,7 +252,7 @@ Page services_page(const RegistryMoment& moment, const PageQuery& query) {
   const std::vector<ServiceRow> services = count_services(moment);
   const std::vector<const ServiceRow*> rows = worst_first(services, query);
   auto row = std::partition_point(rows.begin(), rows.end(), [&](const ServiceRow* service) {
-    return std::pair(rank_of(*service), service->name) <=
+    return std::pair(rank_of(*service, query.order), service->name) <=
            std::pair(query.after.rank, std::string_view(query.after.service));
   });
   Page page;
@@ -205,9 +266,33 @@ Page services_page(const RegistryMoment& moment, const PageQuery& query) {
     last = *row;
   }
   const bool has_more = last != nullptr && row != rows.end();
-  out.close_array().text_or_null("next", has_more ? cursor_text(query.order, rank_of(*last), last->name, {}) : "");
+  out.close_array().text_or_null("next",
+                                 has_more ? cursor_text(query.order, rank_of(*last, query.order), last->name, {}) : "");
   if (rows.empty() && query.words.size() == 1) suggest_service(out, services, query.words.front());
   out.close_object();
+  return page;
+}
+
+Page hosts_page(const RegistryMoment& moment, const PageQuery& query) {
+  const FoundHosts found = find_hosts(moment, query);
+  Page page;
+  JsonWriter out(page.body);
+  out.open_object().count("total", found.total).key("health").open_object();
+  for (std::size_t rank = 0; rank < found.by_health.size(); ++rank)
+    out.count(instance_healths[rank], found.by_health[rank]);
+  out.close_object().key("hosts").open_array();
+  std::size_t written = 0;
+  for (; written < std::min(query.limit, found.rows.size()); ++written) {
+    const std::string text = host_text(found.rows[written]);
+    if (written > 0 && page.body.size() + text.size() > page_bytes_max) break;
+    out.raw(text);
+  }
+  std::string next;
+  if (written > 0 && written < found.rows.size()) {
+    const HostRow& last = found.rows[written - 1];
+    next = cursor_text(query.order, static_cast<std::size_t>(last.health), last.address, {});
+  }
+  out.close_array().text_or_null("next", next).close_object();
   return page;
 }
 

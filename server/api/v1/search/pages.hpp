@@ -17,6 +17,7 @@ struct Page {
 /// `certificate_expiry_ms` is 0 without TLS.
 Page summary_page(const RegistryMoment& moment, core::WallMs certificate_expiry_ms);
 Page services_page(const RegistryMoment& moment, const PageQuery& query);
+Page hosts_page(const RegistryMoment& moment, const PageQuery& query);
 Page instances_page(const RegistryMoment& moment, const InstanceQuery& query);
 
 }  // namespace muster::api::v1

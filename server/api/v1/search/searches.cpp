@@ -74,6 +74,13 @@ void Searches::instances(const ExchangePtr& exchange) {
        !query.hosts.empty()});
 }
 
+void Searches::hosts(const ExchangePtr& exchange) {
+  PageQuery query;
+  if (const auto problem = read_hosts_query(exchange->target.query, query))
+    return exchange->respond(problem_response(*problem));
+  add({exchange, [query](const RegistryMoment& moment) { return hosts_page(moment, query); }, true});
+}
+
 void Searches::overrides(const ExchangePtr& exchange) {
   static constexpr std::array<std::string_view, 2> names{"host", "address"};
   for (const auto& [name, value] : exchange->target.query)

@@ -30,6 +30,7 @@ class Searches {
   void summary(const ExchangePtr& exchange, core::WallMs certificate_expiry_ms);
   void services(const ExchangePtr& exchange);
   void instances(const ExchangePtr& exchange);
+  void hosts(const ExchangePtr& exchange);
   /// GET /v1/overrides with `host` or `address`.
   void overrides(const ExchangePtr& exchange);
 

@@ -7,6 +7,7 @@
 #include "server/api/v1/instance_document.hpp"
 #include "server/api/v1/search/prefetch.hpp"
 #include "server/core/values/checked_record.hpp"
+#include "server/core/values/copies.hpp"
 
 namespace muster::api::v1 {
 
@@ -26,6 +27,8 @@ SegmentFacts::SegmentFacts(const core::Segment& segment) : segment_(segment) {
     facts.drained = override_ == core::Status::out_of_service;
     facts.overridden = override_.has_value() || document.has_metadata_overrides();
     facts.eureka = !document.payload().native;
+    const model::PackedChecks& checks = document.payload().checks;
+    facts.probed = !checks.empty() && checks.first().kind != model::CheckKind::ttl;
     facts.suspected = entry->suspicion != core::Suspicion::none;
     facts.reserve = entry->standing.rank != core::Rank::own;
     facts.idle = entry->standing.is_idle;
@@ -70,6 +73,25 @@ const std::vector<Labels>& SegmentFacts::labels() const {
     }
   });
   return labels_;
+}
+
+const std::vector<SegmentFacts::Host>& SegmentFacts::hosts() const {
+  std::call_once(hosts_built_, [this] {
+    prefetch(segment_);
+    hosts_.reserve(rows_.size());
+    for (std::size_t row = 0; row < rows_.size(); ++row) {
+      const core::Entry& entry = *segment_.entries[row];
+      const bool runs_elsewhere = rows_[row].reserve && core::is_id_of_copy(entry.id);
+      hosts_.push_back(runs_elsewhere ? Host() : Host::of(*entry.record.registration->payload));
+    }
+  });
+  return hosts_;
+}
+
+SegmentFacts::Host SegmentFacts::Host::of(std::string_view payload) {
+  const model::PayloadView view = model::unpacked(payload);
+  if (view.address.empty()) return {host_key(view.host_name), {}};
+  return {host_key(view.address), view.host_name == view.address ? std::string_view() : view.host_name};
 }
 
 }  // namespace muster::api::v1

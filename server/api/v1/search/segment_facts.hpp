@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <mutex>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -32,6 +33,14 @@ class SegmentFacts {
     SegmentRows rows = {};
   };
 
+  /// Where an instance runs.
+  struct Host {
+    std::string address;    ///< as host_key() returns it; the host name if the instance has no address
+    std::string_view name;  ///< empty unless it says more
+
+    static Host of(std::string_view payload);
+  };
+
   explicit SegmentFacts(const core::Segment& segment);
   /// The result lives as long as the segment.
   static const SegmentFacts& of(const core::Segment& segment);
@@ -45,6 +54,8 @@ class SegmentFacts {
   const ValueIndex& values() const;
   /// One for each run.
   const std::vector<Labels>& labels() const;
+  /// One for each row. It is empty for a reserve that muster-sync has copied from elsewhere.
+  const std::vector<Host>& hosts() const;
 
  private:
   const core::Segment& segment_;
@@ -57,6 +68,8 @@ class SegmentFacts {
   mutable std::optional<ValueIndex> values_;
   mutable std::once_flag labels_built_;
   mutable std::vector<Labels> labels_;
+  mutable std::once_flag hosts_built_;
+  mutable std::vector<Host> hosts_;
 };
 
 }  // namespace muster::api::v1

@@ -63,6 +63,18 @@ ServiceHealth ServiceRow::health() const {
   return counts.own_up() < counts.own() ? ServiceHealth::reduced : ServiceHealth::ok;
 }
 
+ServiceState ServiceRow::state() const {
+  if (disruption != nullptr && counts.instances > 0) {
+    if (disruption->failover && disruption->has_failed()) return ServiceState::failed_over;
+    if (disruption->outage && disruption->outage->cause == core::OutageCause::no_response && counts.up() > 0)
+      return ServiceState::not_responding;
+    if (disruption->failover) return ServiceState::on_reserve;
+  }
+  static constexpr std::array by_health{ServiceState::down,    ServiceState::gone, ServiceState::degraded,
+                                        ServiceState::reduced, ServiceState::ok,   ServiceState::ended};
+  return by_health.at(static_cast<std::size_t>(health()));
+}
+
 std::vector<ServiceRow> count_services(const RegistryMoment& moment) {
   std::size_t runs = 0;
   for (const core::LeasedSegment& leased : moment.segments) runs += SegmentFacts::of(*leased.segment).runs().size();
@@ -87,6 +99,18 @@ std::vector<ServiceRow> count_services(const RegistryMoment& moment, const std::
   }
   complete_rows(moment, services, &names);
   return services;
+}
+
+Counts own_counts_of(const RegistryMoment& moment, const ServiceRow& service) {
+  const bool has_outage = service.disruption != nullptr && service.disruption->outage;
+  if (service.counts.reserves == 0 || (service.counts.own() == 0 && !has_outage)) return service.counts;
+  Counts out;
+  for_each_run(moment, service.name,
+               [&](const core::LeasedSegment& leased, const SegmentFacts& facts, std::size_t run) {
+                 for (std::size_t row = facts.runs()[run].begin; row < facts.runs()[run].end; ++row)
+                   if (const InstanceFacts instance = facts.row(leased, row); !instance.reserve) out.add(instance);
+               });
+  return out;
 }
 
 Labels labels_of(const RegistryMoment& moment, std::string_view service) {

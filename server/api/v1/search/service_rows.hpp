@@ -18,6 +18,21 @@ namespace muster::api::v1 {
 enum class ServiceHealth : std::uint8_t { down, gone, degraded, reduced, ok, ended };
 inline constexpr std::array<std::string_view, 6> service_healths{"down", "gone", "degraded", "reduced", "ok", "ended"};
 
+/// What people are told: the health, unless an outage or a failover says more. The worst comes first.
+enum class ServiceState : std::uint8_t {
+  down,
+  gone,
+  not_responding,
+  failed_over,
+  degraded,
+  on_reserve,
+  reduced,
+  ok,
+  ended
+};
+inline constexpr std::array<std::string_view, 9> service_states{
+    "down", "gone", "not_responding", "failed_over", "degraded", "on_reserve", "reduced", "ok", "ended"};
+
 /// An instance that has left, but whose status override waits for it.
 struct AbsentInstance {
   core::EntryPtr last;  ///< null, or without a registration, if this node does not know where it ran
@@ -45,12 +60,16 @@ struct ServiceRow {
   const DisruptedService* disruption = nullptr;
 
   ServiceHealth health() const;
+  ServiceState state() const;
 };
 
 /// Returns the services, also those that are gone or ended, ordered by name. The names refer to `moment`.
 std::vector<ServiceRow> count_services(const RegistryMoment& moment);
 /// The same for only these services.
 std::vector<ServiceRow> count_services(const RegistryMoment& moment, const std::set<std::string_view>& names);
+
+/// Counts the service's own instances; or all, if it has had only reserves for a day.
+Counts own_counts_of(const RegistryMoment& moment, const ServiceRow& service);
 
 Labels labels_of(const RegistryMoment& moment, std::string_view service);
 

@@ -86,6 +86,7 @@ TEST_CASE("every route has the role that its clients need") {
             "register or operate PATCH /v1/services/{service}/instances/{id}/metadata",
             "register or operate DELETE /v1/services/{service}/instances/{id}/metadata",
             "read GET /v1/instances",
+            "read GET /v1/hosts",
             "read GET /v1/summary",
             "open GET /v1/whoami",
             "read GET /v1/watch",
