@@ -16,12 +16,12 @@
 namespace muster::cli {
 namespace {
 
-/// `2 up, 1 down, 1 flapping, 3 reserves`. It begins with the state, if the cell HEALTH does not tell that.
+/// `2 up, 1 down, 1 flapping, 3 reserves`. It begins with the state, if the row does not tell that otherwise.
 std::string states_cell(Session& session, const Document& service) {
   const StateCounts own = count_own_states(session, service);
   const std::int64_t reserves = service["instances"].number() - own.total();
   const std::string state = state_of_service(service);
-  return joined({state == health_cell(service) ? "" : state,
+  return joined({state == health_cell(service) || service["state"].is("not_responding") ? "" : state,
                  joined({own.text(), service["flapping"] ? service["flapping"].text() + " flapping" : "",
                          service["own"] && reserves > 0 ? counted(reserves, "reserve") : ""})},
                 ": ");

@@ -54,9 +54,8 @@ std::string why_troubled(Session& session, const Document& service) {
 }
 
 Document with_why(Session& session, const Document& service, const Document& flapping) {
-  return service.with(
-      "why",
-      joined({state_text(service), flapping_of_service(flapping, service), why_troubled(session, service)}, ". "));
+  const std::string instances = joined({flapping_of_service(flapping, service), why_troubled(session, service)}, ". ");
+  return service.with("why", joined({state_text(service), instances}, "; "));
 }
 
 bool has_troubled_health(const Document& service) {

@@ -208,6 +208,23 @@ std::string flapping_id(Session& session, const std::string& service, const std:
   return "";
 }
 
+/// Says why the first instance of this page was chosen, if the service has others.
+void note_choice(const Document& service, const Document& page) {
+  const std::int64_t idle = service["reserves"]["idle"].number();
+  const std::int64_t own = page["total"].number();
+  const std::int64_t all = service["instances"].number();
+  const Document first = page["instances"].items().front();
+  const bool is_well = first["health"].is("ok") && (first["why"].items().empty() || is_reserve(first));
+  const std::string counted_own = counted(own, own < all ? "own instance" : "instance");
+  const std::string rest = ", and this is the first; `muster history` tells of earlier trouble";
+  if (is_well && idle > 0 && own_up(service) + idle == all && all > 1)
+    note("all " + counted(all, "instance") + " are up or idle reserves" + rest);
+  else if (is_well && own > 1)
+    note("all " + counted_own + " are up" + rest);
+  else if (own > 1)
+    note("the service has " + counted_own + ", and this one needs attention first; `muster instances` lists all");
+}
+
 /// The own instance that is worst off, or else the last that has left. Among equals, one that flaps comes first.
 std::string id_to_explain(Session& session, const std::string& service, const Document& row,
                           const std::vector<Document>& flapping, const std::vector<Document>& refusals) {
@@ -222,14 +239,7 @@ std::string id_to_explain(Session& session, const std::string& service, const Do
     return id;
   }
   if (!rows.empty()) {
-    if (page["total"].number() > 1) {
-      const bool leaves_out_reserves = page["total"].number() < row["instances"].number();
-      const std::string all = counted(page["total"].number(), leaves_out_reserves ? "own instance" : "instance");
-      const std::string state = page["counts"]["reserves"]["idle"].number() > 0 ? "up or idle reserves" : "up";
-      note(rows.front()["health"].is("ok") && (rows.front()["why"].items().empty() || is_reserve(rows.front()))
-               ? "all " + all + " are " + state + ", and this is the first; `muster history` tells of earlier trouble"
-               : "the service has " + all + ", and this one needs attention first; `muster instances` lists all");
-    }
+    note_choice(row, page);
     if (rows.front()["why"].items().empty()) note_recent_failure(session, service);
     return rows.front()["id"].text();
   }

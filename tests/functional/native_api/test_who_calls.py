@@ -186,7 +186,7 @@ class OneNode(CallsTest):
         self.assertNotIn("\u202e", why)
         self.assertRegex(self.muster("status").stdout, r"The failure of db affects a\S+b, orders; perhaps mail")
         self.assertRegex(why, r"\nNot seen +Eureka clients without the starter, DNS clients")
-        self.assertRegex(self.muster("why", "orders").stdout, r"\nCalled by +shop\nCalls +db\n")
+        self.assertRegex(self.muster("why", "orders").stdout, r"\nCalled by +shop\nCalls +db \(down\)\n")
         self.assertEqual(ends(self.json("why", "orders")["calls"]["called_by"]), ["shop"])
         self.assertIn("it is watched by shop", self.muster("why", "ordres", code=1).stderr)
         self.assertIn('Likely mistake: no service is called "ordres" (did you mean "orders"?), '

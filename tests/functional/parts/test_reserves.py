@@ -98,7 +98,7 @@ class Reserves(CommandTest):
     def test_a_drain_of_the_service_sends_its_calls_to_the_reserve(self):
         self.register("shop", OWN, {})
         self.register("shop", ABROAD, RESERVE)
-        self.assertRegex(self.muster("why", "shop").stdout, f"Instance +shop {OWN}")
+        self.assertIn("all 2 instances are up or idle reserves", self.muster("why", "shop").stderr)
         self.muster("drain", "shop", "--reason", "evacuation", "--force")
         self.all_call("shop", ABROAD)
 
