@@ -42,6 +42,7 @@ LOST_HOST = 4
 GOOD, BROKEN = "3.1.0", "3.2.0"
 ACTORS = 8  # the services with real processes; the others only fill the registry
 FORGOTTEN_HOST, DRAINED = "10.0.1.4", 17
+FAILED_OVER = ("login", "stock")
 CALLS = {"orders": ("db", "payments", "stock"), "payments": ("db",), "search": ("db",), "mailer": ("ordres", "login")}
 CALLER = """import muster, signal, sys
 client = muster.Client(caller_name=sys.argv[1])
@@ -123,7 +124,7 @@ class Night:
     def import_a_reserve(self) -> None:
         """Another region has two of the services. The nodes never probe its addresses."""
         west = self.stack.enter_context(Daemon())
-        for service in ("stock", "login"):
+        for service in FAILED_OVER:
             for number in (1, 2):
                 register(west, service, f"{service}-w{number}", address=f"10.9.0.{number}", port=8080)
         command = [str(Path(binary()).with_name("muster-sync")), "import", f"muster://127.0.0.1:{west.port}",
@@ -235,7 +236,8 @@ class Night:
         """Each act must have a line, and the problems must come first."""
         crashes = f"payments-2 .*crashed (at least )?{CRASHES} times"
         problems = [f"flapping payments .*{GOOD} → {BROKEN}; crashing since.*{crashes}",
-                    "flapping mailer", " db .*db-1", f"host {address_of(LOST_HOST)} .*evicted",
+                    "flapping mailer", " db .*db-1", "outage db", *(f"failover {name} .*west" for name in FAILED_OVER),
+                    f"host {address_of(LOST_HOST)} .*evicted",
                     f"drained host {FORGOTTEN_HOST} .*{DRAINED} instances",
                     f"node lost {self.nodes[2].address} .*back after"]
         routine = [r"deployment orders .*2\.4\.1 → 2\.5\.0", "rolling restart 3 nodes", r"registered \d+ services"]
@@ -269,6 +271,9 @@ class Night:
         tab.open(f"{url(node)}/ui/")
         tab.sees("Needs attention", "History", "Likely mistake: no service is called ordres")
         self.check_problems(tab.run(FIRST_SCREEN))
+        outages = [r"db .{0,40}out for \d+", *(rf"{name} .{{0,40}}out for \d+ .{{0,80}}west" for name in FAILED_OVER)]
+        first_screen = " ".join(tab.run(FIRST_SCREEN).split())
+        assert all(re.search(outage, first_screen) for outage in outages), first_screen
         assert tab.text("h1") == "db is not responding", tab.text("h1")
         assert "Affects orders, payments" in tab.run(FIRST_SCREEN), tab.run(FIRST_SCREEN)
         assert not tab.errors(), tab.errors()
@@ -289,12 +294,15 @@ class Night:
             tab.open(f"{url(self.nodes[0])}/ui/#/{page}")
             tab.until("document.querySelector('.card')")
             take(tab, folder, name)
+        tab.go("#/", "Needs attention", "Failover")
+        tab.picture(folder / "first-screen.png")
         tab.go("#/services/payments", "Flapping payments")
         tab.tab_to("History of payments-1")
         for key in ("ArrowDown", *["ArrowLeft"] * 4):
             tab.press(key)
         tab.look((1280, 640))
         tab.picture(folder / "history.png")  # for docs/guides
+        tab.look()
         commands = ["status", "history", "services", "why payments", "why db", "why stock", "why orders"]
         text = "".join(f"$ muster {command}\n{self.muster(*command.split())}\n" for command in commands)
         (folder / "cli.txt").write_text(text, encoding="utf-8")

@@ -92,7 +92,7 @@ def main():
             tab.go(fragment)
             tab.sees(title, within="h1")
             take(tab, folder, name)
-        tab.go("#/hosts/10.0.1.1", "Hosts 10.0.1.1")
+        tab.go("#/hosts/10.0.1.1", "Host 10.0.1.1")
         tab.click("Select all on this page")
         take(tab, folder, "selection")
         tab.go("#/services/catalog", "Callers")

@@ -527,7 +527,7 @@ class Acting(ConsoleTest):
             register(self.node, "batch", f"b{number}", number, lease=SHORT_LEASE, address=f"10.0.{number}.1", zone=None)
         # One last renewal of all, so that they fail together.
         done(self.node.post("/v1/renew", {"instances": [{"service": "batch", "id": f"b{n}"} for n in range(12)]}))
-        tab = self.open("", "instances of service batch", ": Preserved since", "It ends by")
+        tab = self.open("", "instances of service batch", ": It has been preserved since", "It ends by")
         tab.click("Release service batch")
         tab.click("Release")
         tab.sees("Released service batch.")

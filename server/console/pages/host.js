@@ -37,7 +37,7 @@ export async function host(place) {
   const unknown = unplaced > 0 ? `Left out: ${count(unplaced, 'drain')} whose host this node does not know.` : '';
   const view = () => [
     heading({
-      above: link(href(['hosts']), 'Hosts'),
+      above: 'Host',
       title: name,
       below: counts.instances > 0
         ? [shareText(list.states), others.length > 0 && ` Also known as ${others.slice(0, 3).join(', ')}.`]

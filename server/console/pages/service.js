@@ -14,20 +14,20 @@ import { callout, card, chips, heading, items, link } from '../parts/layout.js';
 import { lookOfService, outageSentences, serviceBadges, serviceSentence } from '../parts/service_states.js';
 import { countStates, gauge } from '../parts/states.js';
 
-/** The service's row, and the list of its own instances, or of its reserves if the URL asks for those.
+/** The service's row, and the list of its own instances, or of its reserves if it has none or the URL asks for those.
  * @param {string} asked @param {import('../lib/place.js').Place} place */
 async function loadInstances(asked, place) {
   /** @type {InstancePage} */
   const { services, suggestion } = await read('instances', { service: asked, limit: 0 });
   const [name, state] = Object.entries(services)[0] ?? [asked, null];
   const scope = ownScope(asked, state);
-  const showsReserves = hasReserveApart(state) && place.query.show === 'reserves';
+  const own = state?.own?.instances ?? 0;
+  const showsReserves = hasReserveApart(state) && (own === 0 || place.query.show === 'reserves');
   const list = await loadList(showsReserves ? { ...scope, reserve: true } : scope, place);
   const states = showsReserves
     ? await countStates((await read('instances', { ...scope, limit: 0 })).counts, scope)
     : list.states;
-  const own = state?.own?.instances ?? 0;
-  const tabs = hasReserveApart(state) && chips('show', showsReserves ? 'reserves' : '', [
+  const tabs = own > 0 && chips('show', showsReserves ? 'reserves' : '', [
     { value: '', word: 'Own', count: own }, { value: 'reserves', word: 'Reserves', count: state.instances - own },
   ], 'Own instances or reserves');
   return { name, state, suggestion, list, states, tabs };

@@ -56,13 +56,16 @@ export async function loadOutages(summary) {
   return { worst: ranked.slice(0, ROWS).map(({ service }) => service), total, onReserve };
 }
 
-/** @param {string} service */
-async function lastDeparture(service) {
+/** How the last own instance has left. @param {string} service @param {boolean} named whether to name it */
+async function lastDeparture(service, named) {
   /** @type {{events: RegistryEvent[]}} */
   const page = await read('events', { service, order: 'newest', limit: 20 });
   const events = page.events.filter(({ reserve }) => !reserve);
   const last = events.find((event) => event.old_status && !event.new_status);
-  return [last?.cause === 'cancelled' && last.by && ` It was deregistered by ${last.by}.`, departureSentence(events)];
+  const why = [last?.cause === 'cancelled' && last.by && ` It was deregistered by ${last.by}.`,
+    departureSentence(events)].filter(Boolean);
+  const id = named && why.length > 0 && last?.id;
+  return [id && [link(instanceHref({ service, id }), id), ':'], why];
 }
 
 /** @param {Service} service @param {OwnNode} node @returns {Promise<Problem>} */
@@ -75,9 +78,11 @@ export async function outageItem(service, node) {
   const lasts = outageSentences(service);
   if (service.instances === 0) {
     return { ...head, title: [named, ' has no instances left'], aside: retireButton('service', name),
-      text: [serviceSentence(service, {}), await lastDeparture(name)] };
+      text: [serviceSentence(service, {}), await lastDeparture(name, false)] };
   }
-  if (own?.instances === 0 && outage) return { ...head, aside: retireButton('service', name), text: lasts };
+  if (own?.instances === 0 && outage) {
+    return { ...head, aside: retireButton('service', name), text: [lasts, await lastDeparture(name, true)] };
+  }
   const scope = ownScope(name, service);
   /** @type {InstancePage} */
   const { counts, instances: [example] } = await read('instances', { ...scope, order: 'health', limit: 1 });

@@ -162,6 +162,8 @@ export async function loadProblems({ summary, outages, failing, scopes, cluster 
   const alerts = cluster.alerts.filter((alert) => attach(problems, alert));
   problems.push(...clusterProblems({ ...cluster, alerts }));
   for (const note of cluster.notes) {
+    // The item of a failover has already told how the own instances have failed.
+    if (!note.host && outages.worst.some(({ name, failover }) => failover && name === note.service)) continue;
     merge(problems, noteItem(note), ({ service, host, icon }) => (note.host
       ? (icon === 'host' && host === note.host) || (service && service === note.only_service)
       : service === note.service));
