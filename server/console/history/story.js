@@ -14,7 +14,7 @@ import { credible } from './gaps.js';
 import { RANGES } from './load.js';
 import { mostNotable } from './summary.js';
 
-const ROWS = 10;
+const ROWS = 20;
 const ROWS_MAX = 500;
 const GAPS = 3;
 const OTHER_NODES = 2;
