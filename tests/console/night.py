@@ -50,8 +50,8 @@ for service in sys.argv[2:]:
     client.on_change(service, lambda listing: None)
 signal.pause()"""
 HISTORY_LINES_MAX = 28
-# The text of the overview's items that can be read without scrolling.
-FIRST_SCREEN = """[...document.querySelectorAll('h1, .items li, .story li')]
+# The text of those of these elements that can be read without scrolling.
+FIRST_SCREEN = """[...document.querySelectorAll('%s')]
   .filter((one) => one.getBoundingClientRect().bottom <= innerHeight).map((one) => one.innerText).join('\\n')"""
 
 
@@ -202,6 +202,11 @@ class Night:
         self.programs["db-1"].send_signal(signal.SIGSTOP)
         self.wait_for("db-1", "UP late")
 
+        def check() -> None:
+            for node in self.nodes:
+                assert node.get("/v1/services?state=not_responding").json()["total"] == 1
+        eventually(PATIENCE_S, check)
+
     def lose_a_host(self) -> None:
         """Like those of a host without power, stopped processes close no connection."""
         names = [f"catalog-{LOST_HOST}", f"search-{LOST_HOST}"]
@@ -270,12 +275,13 @@ class Night:
         assert re.search(r"Calls +db \(not responding\), payments \(flapping\), stock \(failed over\)", why), why
         tab.open(f"{url(node)}/ui/")
         tab.sees("Needs attention", "History", "Likely mistake: no service is called ordres")
-        self.check_problems(tab.run(FIRST_SCREEN))
+        problems = tab.run(FIRST_SCREEN % ".items li")
+        self.check_problems(problems)
         outages = [r"db .{0,40}out for \d+", *(rf"{name} .{{0,40}}out for \d+ .{{0,80}}west" for name in FAILED_OVER)]
-        first_screen = " ".join(tab.run(FIRST_SCREEN).split())
+        first_screen = " ".join(tab.run(FIRST_SCREEN % ".story li").split())
         assert all(re.search(outage, first_screen) for outage in outages), first_screen
         assert tab.text("h1") == "db is not responding", tab.text("h1")
-        assert "Affects orders, payments" in tab.run(FIRST_SCREEN), tab.run(FIRST_SCREEN)
+        assert "Affects orders, payments" in problems, problems
         assert not tab.errors(), tab.errors()
 
     def check_history(self, node: Node, tab: Tab) -> None:
@@ -295,12 +301,12 @@ class Night:
             tab.until("document.querySelector('.card')")
             take(tab, folder, name)
         tab.go("#/", "Needs attention", "Failover")
-        tab.picture(folder / "first-screen.png")
+        tab.picture(folder / "console.png")  # for docs/guides
         tab.go("#/services/payments", "Flapping payments")
         tab.tab_to("History of payments-1")
         for key in ("ArrowDown", *["ArrowLeft"] * 4):
             tab.press(key)
-        tab.look((1280, 640))
+        tab.look((1280, 1000))
         tab.picture(folder / "history.png")  # for docs/guides
         tab.look()
         commands = ["status", "history", "services", "why payments", "why db", "why stock", "why orders"]

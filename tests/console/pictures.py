@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Takes pictures of each page of the console: light, dark and on a phone. readme.png is docs/guides/console.png.
+"""Takes pictures of each page of the console: light, dark and on a phone.
 
     MUSTERD=build/release/bin/musterd tests/console/pictures.py FOLDER [--large]
 
@@ -104,8 +104,6 @@ def main():
         next(one for one in nodes if one is not node).crash()
         tab.go("#/", "Unreachable:")
         take(tab, folder, "overview")
-        tab.look((1280, 950), "dark")
-        tab.picture(folder / "readme.png")
         node.crash()
         tab.sees("What you see is")
         take(tab, folder, "stale")

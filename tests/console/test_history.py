@@ -98,7 +98,7 @@ class History(unittest.TestCase):
         tab.ask("Input.dispatchMouseEvent", type="mouseMoved", x=box["right"] - 2, y=box["y"] + 5)
         tab.until("document.querySelector('.cause')?.innerText.includes('reports DOWN')")
         tab.click("Last week")
-        tab.sees("Last week", within=".chips [aria-current]")
+        tab.sees("Last week", within=".aside .chips [aria-current]")
 
     def test_the_overview_tells_who_was_out_and_who_served_and_a_reserve_keeps_to_its_own_page(self):
         tab = self.tab
@@ -143,6 +143,7 @@ class History(unittest.TestCase):
                  "Callers still get it. Too few other instances work, so that lasts until", "cache 7.2 primary",
                  "4 services with 5 instances", "2 Up 0 Late 1 Not responding 0 Preserved 2 Down",
                  absent=["muster why"])
+        tab.sees("orders is not responding")
         titles = tab.run("[...document.querySelectorAll('.items .lead')].map((one) => one.innerText)")
         self.assertCountEqual(titles[:2], ["mail has no instances left", "orders is not responding"])
         self.assertEqual(titles[2:], ["web has 2 failing instances"])
