@@ -91,7 +91,7 @@ class PlainWords(CommandTest):
         self.nodes = url(next(scenes).node)
         self.soon(lambda: self.assertRegex(
             self.muster("why", "orders").stdout,
-            r"Status +UP \(late\)\n"
+            r"Status +UP \(not responding\)\n"
             r"Why +not responding: .*callers still get it until [\w :]+ \(in 1[45]m\w*\), because too few"))
         self.assertNotIn("_", self.muster("why", "orders").stdout)
 
