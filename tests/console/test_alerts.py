@@ -19,6 +19,7 @@ IN_ITEMS = {"No instance is UP in payments": "payments has no instances left",
             "Only the reserve is left in mail": "mail has failed over to standby",
             "The reserve gets calls for search": "search is on reserve",
             "3.2.0; crashing since": "That is version 3.2.0",
+            "the token of shop expires at": "The token of shop expires at",
             "Checks time out in orders": "orders is not responding",
             "Timeouts hide most instances of web": "web has 2 failing instances"}
 
