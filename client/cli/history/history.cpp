@@ -138,7 +138,7 @@ int show_history(const Arguments& arguments) {
   // Otherwise glibc raises this threshold with each large list that is freed, and then keeps the memory of later ones.
   mallopt(M_MMAP_THRESHOLD, 128 << 10);  // NOLINT(concurrency-mt-unsafe): no other thread runs yet
   Session session(arguments);
-  PackedEvents events(arguments.has("--reserves"));
+  PackedEvents events(arguments.has("--with-reserves"));
   const Coverage coverage = read_events(session, arguments, events);
   const bool is_unread = coverage.shortfall == Coverage::Shortfall::unreadable;
   const bool has_no_events = events.of_instances.empty() && events.of_outages.empty() && events.of_registry.empty();
@@ -167,7 +167,7 @@ int show_history(const Arguments& arguments) {
       print_line("Add --all to see each of the " + counted(std::ssize(episodes.list), "episode") + ".");
   }
   if (!session.json() && has_no_events && events.has_left_reserves_out)
-    print_line("Add --reserves to see what has happened to reserves.");
+    print_line("Add --with-reserves to see what has happened to reserves.");
   note_what_is_missing(coverage, episodes, session.json(), arguments.settings().nodes.size() > 1);
   return exit_done;
 }
@@ -190,7 +190,7 @@ Command history_command() {
                          {.name = "--until", .value = "TIME", .help = "The end, as an age (2h) or a time (04:00)"},
                          {.name = "--problems", .help = "Only problems, and all of them"},
                          {.name = "--all", .help = "Fold nothing: one line for each episode, the oldest first"},
-                         {.name = "--reserves", .help = "Also what has happened to the instances that are reserves"}},
+                         {.name = "--with-reserves", .help = "Also what has happened to the instances that are reserves"}},
           .examples = {"muster history", "muster history orders --since 7d",
                        "muster history --problems --since 22:00 --until 06:00"},
           .run = history::show_history};

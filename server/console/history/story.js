@@ -24,7 +24,7 @@ const FIRST_WORD = /^(?:it|back|version|(?:its|the) own|(?:crashing|failing) sin
 
 /** @type {Record<string, [Tone, string]>} tone and icon of the kinds that are not routine */
 const KINDS = {
-  outage: ['bad', 'down'], failover: ['bad', 'changed'], failback: ['good', 'up'],
+  outage: ['bad', 'down'], failover: ['bad', 'reserve'], failback: ['good', 'up'],
   flapping: ['bad', 'changed'], crashed: ['bad', 'unreachable'], down: ['bad', 'down'], lost: ['bad', 'gone'],
   'failures on host': ['bad', 'host'], late: ['warn', 'late'], 'preservation began': ['warn', 'preserved'],
   'node lost': ['warn', 'unreachable'], 'node shut down': ['paused', 'gone'], 'rolling restart': ['paused', 'changed'],

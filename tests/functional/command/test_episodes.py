@@ -179,10 +179,10 @@ class Command(BothReaders, CommandTest):
 
     def test_reserves_are_shown_on_request(self):
         node = self.serve([comes(9, "r", reserve=True)])
-        self.assertRegex(self.text("s"), "(?s)No own instance.*Add --reserves")
+        self.assertRegex(self.text("s"), "(?s)No own instance.*Add --with-reserves")
         node.events = [leaves(0, "a"), *node.events]
         self.assertNotIn("reserve", self.text())
-        self.assertEqual(lines_of(self.history("--reserves")["episodes"]),
+        self.assertEqual(lines_of(self.history("--with-reserves")["episodes"]),
                          ["deregistered s: a", "registered s (reserve): r"])
 
     def test_events_name_the_causes_of_services_and_mark_reserves(self):
