@@ -16,7 +16,7 @@ constexpr std::size_t retirement_items = 4;
 constexpr std::size_t empty_service_items = 3;
 constexpr std::size_t flapping_items = 8;
 constexpr std::size_t refusal_items = 7;
-constexpr std::size_t outage_items = 4;
+constexpr std::size_t outage_items = 5;
 /// Small enough that sums cannot overflow.
 constexpr std::uint64_t notice_ms_max = std::uint64_t{1} << 53;
 
@@ -74,6 +74,7 @@ void write_outage_notices(CborWriter& out, std::span<const OutageNotice> outages
     for (const std::int64_t age_ms : {one.age_ms, one.last_own_age_ms})
       out.number(static_cast<std::uint64_t>(std::max<std::int64_t>(age_ms, 0)));
     out.number(one.cause);
+    out.number(one.has_worked ? 1U : 0U);
   }
 }
 
@@ -84,6 +85,7 @@ std::vector<OutageNotice> read_outage_notices(CborReader& in) {
     for (std::int64_t* age_ms : {&one.age_ms, &one.last_own_age_ms})
       *age_ms = static_cast<std::int64_t>(in.number("age", notice_ms_max));
     one.cause = static_cast<std::uint8_t>(in.number("cause", UINT8_MAX));
+    one.has_worked = in.number("has worked", 1) == 1;
   }
   return out;
 }

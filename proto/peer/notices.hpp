@@ -52,12 +52,13 @@ struct EmptyService {
   bool operator==(const EmptyService&) const = default;
 };
 
-/// A service that has lost its last own instance, but may have reserves. Nodes of 0.6.0 neither send nor read this.
+/// A service that has no own instance that works. Nodes of 0.6.0 neither send nor read this.
 struct OutageNotice {
   std::string service;
   std::int64_t age_ms = 0;
-  std::int64_t last_own_age_ms = 0;  ///< since that instance has left
+  std::int64_t last_own_age_ms = 0;  ///< since it last had an own instance
   std::uint8_t cause = 0;            ///< a core::OutageCause
+  bool has_worked = false;
 
   bool operator==(const OutageNotice&) const = default;
 };

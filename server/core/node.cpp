@@ -657,10 +657,6 @@ bool Node::has_reserves(std::string_view service) const {
   const Service* const known = catalog.find_service(service);
   return known != nullptr && known->standings;
 }
-bool Node::has_idle_reserve(std::string_view service) const {
-  const Service* const known = impl_->records.catalog().find_service(service);
-  return known != nullptr && known->standings && known->standings->has_idle_reserve();
-}
 Supply Node::supply(std::string_view service) const {
   const Service* const known = impl_->records.catalog().find_service(service);
   return known != nullptr ? known->supply : Supply{};

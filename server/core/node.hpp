@@ -169,7 +169,6 @@ class Node {
   /// Whether the service has a reserve; or, for an empty name, any service. Its status does not follow from known()
   /// either.
   bool has_reserves(std::string_view service = {}) const;
-  bool has_idle_reserve(std::string_view service) const;
   Supply supply(std::string_view service) const;
   /// The services with live instances for which Supply::is_usual() is false, in no particular order.
   std::vector<std::string> services_with_unusual_supply() const;

@@ -4,8 +4,8 @@
 #include <map>
 #include <tuple>
 
-#include "proto/model/service_name.hpp"
 #include "proto/model/sorting.hpp"
+#include "server/app/events/notes.hpp"
 
 namespace muster::app {
 
@@ -24,7 +24,7 @@ void order_by_urgency(std::vector<FlappingInstance>& instances) {
 
 std::string flapping_text(const FlappingInstance& instance) {
   const FailureSeries& series = instance.series;
-  std::string text = model::name_with_slashes(instance.service) + " " + series.id;
+  std::string text = instance_label(instance.service, series.id);
   if (!series.version.empty())
     text += " (" + (series.previous_version.empty() ? "version " : series.previous_version + " \u2192 ") +
             series.version + ")";

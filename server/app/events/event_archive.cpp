@@ -25,8 +25,9 @@ EventArchive::EventArchive(boost::asio::io_context& loop, Log& log, Timeline& ti
       reach_{.since_ms = started_ms},
       worker_(loop, log, event_jobs_max) {}
 
-std::optional<EventArchive::Earlier> EventArchive::load(core::WallMs started_ms) {
-  StoredEvents::Loaded loaded = file_.load(waiting_bytes_max_);
+std::optional<EventArchive::Earlier> EventArchive::load(core::WallMs started_ms,
+                                                        const StoredEvents::OnOlder& on_older) {
+  StoredEvents::Loaded loaded = file_.load(waiting_bytes_max_, on_older);
   if (loaded.report.problem)
     log_->warn("earlier events {} missing: {}", loaded.found ? "may be" : "are", *loaded.report.problem);
   if (!loaded.found) {

@@ -34,7 +34,8 @@ class EventArchive {
                std::uint64_t bytes_max, core::WallMs started_ms);
 
   /// Call it first. It reads the file on the calling thread, and returns about as many events as may wait.
-  std::optional<Earlier> load(core::WallMs started_ms);
+  /// `on_older` gets the others.
+  std::optional<Earlier> load(core::WallMs started_ms, const StoredEvents::OnOlder& on_older);
   void set_waiting_bytes_max(std::size_t bytes) { waiting_bytes_max_ = bytes; }
 
   void add(std::uint64_t number, std::string_view event);

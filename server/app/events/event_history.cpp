@@ -69,7 +69,7 @@ EventHistory::EventHistory(boost::asio::io_context& loop, Log& log, std::size_t 
 EventHistory::~EventHistory() = default;
 
 void EventHistory::resume() {
-  auto earlier = archive_->load(settings_.started_ms);
+  auto earlier = archive_->load(settings_.started_ms, [this](const Event& event) { outages_.remember(event); });
   if (!earlier) {
     last_ = last_of_earlier_runs_ = archive_->last();
     ring_.begin_at({last_ + 1, settings_.started_ms}, last_ == 0 ? 0 : settings_.started_ms);
@@ -88,7 +88,6 @@ void EventHistory::resume() {
       maker_.remember(event);
       flapping_.observe(event);
       outages_.remember(event);
-      if (!event.attached.empty()) outages_.remember(decode_attached(event.attached, event.number));
     }
   }
   last_ = last_of_earlier_runs_ = archive_->last();

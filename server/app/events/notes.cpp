@@ -83,7 +83,7 @@ void write_notes(v1::JsonWriter& out, const NoteFacts& facts, core::WallMs now_m
     const std::string& host = loss.address.empty() ? loss.host_name : loss.address;
     NoteGroup& group = has_failed ? failed[loss.service] : evicted[host];
     if (!has_failed) group.only_service = group.names.empty() || group.only_service == loss.service ? loss.service : "";
-    group.names.push_back(has_failed ? loss.id : model::name_with_slashes(loss.service) + " " + loss.id);
+    group.names.push_back(has_failed ? loss.id : instance_label(loss.service, loss.id));
     if (has_failed && loss.at_ms >= group.at_ms) {
       group.about = loss.failure;
       group.is_version_replaced = loss.is_version_replaced;
@@ -102,6 +102,11 @@ void write_notes(v1::JsonWriter& out, const NoteFacts& facts, core::WallMs now_m
   write_note_groups(out, failed, "service", note_of_failures);
   write_note_groups(out, slow, "service", note_of_slow_starts);
   out.close_array();
+}
+
+std::string instance_label(const std::string& service, const std::string& id) {
+  const bool names_service = id.starts_with(service) && id.find_first_of("-_.:", service.size()) == service.size();
+  return names_service ? id : model::name_with_slashes(service) + " " + id;
 }
 
 std::string some_names(const std::vector<std::string>& names, std::size_t shown_max) {

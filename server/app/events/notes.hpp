@@ -39,6 +39,9 @@ struct NoteFacts {
 /// Writes the array `notes` of GET /v1/alerts.
 void write_notes(v1::JsonWriter& out, const NoteFacts& facts, core::WallMs now_ms);
 
+/// `orders o1`, but only `orders-1` if the id names its service.
+std::string instance_label(const std::string& service, const std::string& id);
+
 /// Joins the first names, and counts the others.
 std::string some_names(const std::vector<std::string>& names, std::size_t shown_max = 5);
 

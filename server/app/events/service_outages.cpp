@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <chrono>
+#include <cstdlib>
 #include <iterator>
 #include <set>
 #include <utility>
@@ -18,6 +19,13 @@ namespace muster::app {
 namespace {
 
 using core::OutageCause;
+
+/// By then, a node that has started has found every lasting failure again, with the default lease.
+constexpr std::chrono::minutes failures_found_within{3};
+/// By then, a node whose isolation has ended knows which leases have renewed at the others.
+constexpr std::chrono::seconds renewals_known_within{10};
+/// The cause of a larger service is decided only at each review, since that reads all its instances.
+constexpr std::uint32_t quickly_read_instances = 100;
 
 struct OutageWords {
   Finding finding;
@@ -45,11 +53,19 @@ OutageCause outage_cause_in(Finding finding) {
   return found == outage_words.end() ? OutageCause::failed : static_cast<OutageCause>(found - outage_words.begin());
 }
 
-/// A deregistration has a remark only if the program has failed.
-OutageCause cause_of_departure(std::optional<core::Status> last_status, bool is_cancelled, std::string_view by) {
-  if (last_status == core::Status::out_of_service) return OutageCause::drained;
-  if (!is_cancelled) return OutageCause::evicted;
-  return core::remark_of_author(by).empty() ? OutageCause::deregistered : OutageCause::failed;
+/// A deregistration has a remark only if the program has failed. A drained instance may be switched off.
+OutageCause cause_of_departure(const core::Change& change) {
+  if (change.cause == core::Cause::cancelled && core::remark_of_author(change.by).empty())
+    return OutageCause::deregistered;
+  if (change.old_status == core::Status::out_of_service) return OutageCause::drained;
+  return change.cause == core::Cause::cancelled ? OutageCause::failed : OutageCause::evicted;
+}
+
+/// Whether the event shows that an instance works, and is not only listed again because its service fails open.
+bool shows_recovery(const Event& event) {
+  if (event.new_status != core::Status::up || event.cause == cause_number("check_failing")) return false;
+  return event.cause == cause_number("check_passing") ||
+         (event.old_status != core::Status::up && event.finding() != Finding::no_response);
 }
 
 bool is_own_entry(const core::Entry* entry) {
@@ -75,62 +91,82 @@ std::string names_of_serving_reserves(const core::ServiceView& service) {
 }  // namespace
 
 /// An isolated node preserves the leases that renew at the other nodes, so there that shows nothing.
-bool ServiceOutages::Sight::works() const {
-  return supply.own_working > 0 || (supply.own_preserved > 0 && node.gauges().isolated);
+ServiceOutages::ServiceNow ServiceOutages::look_at(const core::Node& node, const std::string& service,
+                                                   core::WallMs at_ms) const {
+  const core::Supply supply = node.supply(service);
+  const bool works =
+      supply.own_working > 0 || (supply.own_preserved > 0 && (was_isolated_lately_ || node.gauges().isolated));
+  return {node, service, supply, at_ms, works};
 }
 
 void ServiceOutages::remember(const Event& event) {
-  if (event.subject() != EventSubject::service) {
-    if (!event.is_of_instance() || event.is_of_reserve || event.new_status || !event.old_status) return;
-    if (const auto found = states_.find(event.name); found != states_.end() && found->second.outage) {
-      found->second.outage->cause = cause_of_departure(event.old_status, event.is(core::Cause::cancelled), event.by);
-      found->second.outage->last_own_ms = event.at_ms;
-    }
-    return;
-  }
+  if (event.is_of_instance() && !event.is_of_reserve) remember_instance(event);
+  if (!event.attached.empty()) return remember(decode_attached(event.attached, event.number));
+  if (event.subject() != EventSubject::service) return;
   const auto place = states_.try_emplace(std::string(event.name)).first;
   State& state = place->second;
+  const core::WallMs since_ms = event.other_ms.value_or(event.at_ms);
   if (event.cause == cause_number("outage_began")) {
-    state.outage = Outage{{event.at_ms, outage_cause_in(event.finding())}, event.at_ms, /*has_worked=*/true};
-    state.told_outage_ms = event.at_ms;
+    const OutageCause cause = outage_cause_in(event.finding());
+    state.outage = Outage{{since_ms, cause}, event.at_ms, /*has_worked=*/true};
+    state.told_outage = {since_ms, core::is_failure(cause), /*may_be_hidden=*/core::is_failure(cause)};
   } else if (event.cause == cause_number("outage_ended")) {
     state.outage.reset();
-    state.told_outage_ms.reset();
+    state.told_outage.reset();
   } else if (event.cause == cause_number("failover_began")) {
-    state.told_failover_ms = event.at_ms;
+    state.told_failover = {since_ms, std::string(event.host_name)};
   } else {
-    state.told_failover_ms.reset();
+    state.told_failover.reset();
   }
   if (state.is_empty()) states_.erase(place);
 }
 
+/// After a rollback, 0.6.0 has recorded the recovery of an instance, but not the end of its outage.
+void ServiceOutages::remember_instance(const Event& event) {
+  const auto found = states_.find(event.name);
+  if (found == states_.end()) return;
+  State& state = found->second;
+  if (!state.outage || !state.told_outage || event.is_drain_of_absent()) return;
+  state.outage->last_own_ms = std::max(state.outage->last_own_ms, event.at_ms);
+  if (!shows_recovery(event) || event.at_ms <= state.told_outage->since_ms) return;
+  state.outage.reset();
+  state.told_outage->may_be_hidden = false;
+  state.told_outage->ended_ms = event.at_ms;
+}
+
 void ServiceOutages::follow(const core::Node& node, std::span<const core::Change> changes) {
   for (auto first = changes.begin(); first != changes.end();) {
-    const std::string& service = *first->entry->service;
-    const auto end = std::find_if(first, changes.end(),
-                                  [&](const core::Change& one) { return one.entry->service.get() != &service; });
-    if (const core::Supply supply = node.supply(service); !supply.is_usual() || states_.contains(service))
-      follow_service({node, service, supply, first->at_ms}, {first, end});
+    const std::string& name = *first->entry->service;
+    const auto end =
+        std::find_if(first, changes.end(), [&](const core::Change& one) { return one.entry->service.get() != &name; });
+    if (const ServiceNow service = look_at(node, name, first->at_ms);
+        !service.supply.is_usual() || states_.contains(name))
+      follow_service(service, {first, end});
     first = end;
   }
 }
 
-void ServiceOutages::follow_service(const Sight& sight, std::span<const core::Change> changes) {
-  const auto place = states_.try_emplace(sight.service).first;
+void ServiceOutages::follow_service(const ServiceNow& service, std::span<const core::Change> changes) {
+  const auto place = states_.try_emplace(service.name).first;
   State& state = place->second;
-  if (sight.works()) {
+  if (service.works) {
     state.outage.reset();
-  } else if (state.outage || sight.supply.own > 0 || std::ranges::any_of(changes, concerns_own_instance)) {
+    const auto is_new_and_up = [&](const core::Change& change) {
+      return concerns_own_instance(change) && change.new_status == core::Status::up &&
+             change.at_ms > state.told_outage->since_ms;
+    };
+    if (state.told_outage && std::ranges::any_of(changes, is_new_and_up)) state.told_outage->may_be_hidden = false;
+  } else if (state.outage || service.supply.own > 0 || std::ranges::any_of(changes, concerns_own_instance)) {
     const bool is_new = !state.outage;
-    if (is_new) state.outage = Outage{{sight.at_ms, OutageCause::starting}};
+    if (is_new) state.outage = Outage{{service.at_ms, OutageCause::starting}};
     for (const core::Change& change : changes)
-      if (concerns_own_instance(change)) note_change(change, sight.supply.own > 0, *state.outage);
-    // Reading all instances at each change would be too slow while thousands start or fail together.
-    if (is_new || sight.supply.own == 0) update_cause(sight, *state.outage);
+      if (concerns_own_instance(change)) note_change(change, service.supply.own > 0, *state.outage);
+    if (is_new || service.supply.own == 0 || service.supply.own + service.supply.reserves <= quickly_read_instances)
+      update_cause(service, *state.outage);
   }
-  update_failover(sight, state);
-  tell_outage(sight, state);
-  tell_failover(sight, state);
+  if (std::ranges::any_of(changes, core::is_reserve)) state.have_reserves_changed = true;
+  update_failover(service, state);
+  tell(service, state);
   if (state.is_empty()) states_.erase(place);
 }
 
@@ -138,91 +174,127 @@ void ServiceOutages::note_change(const core::Change& change, bool has_own, Outag
   // Removals of the past arrive in any order, and say nothing of the instances that are there now.
   if (change.past && (has_own || change.new_status || change.at_ms < outage.last_own_ms)) return;
   outage.last_own_ms = std::max(outage.last_own_ms, change.at_ms);
-  outage.has_worked = outage.has_worked || (!change.past && change.earlier && change.earlier->times.up_since_ms != 0);
   if (!change.new_status)
-    outage.news = cause_of_departure(change.old_status, change.cause == core::Cause::cancelled, change.by);
-  else
-    outage.news = core::is_reserve(change) ? OutageCause::deregistered : OutageCause::starting;
+    outage.departure = cause_of_departure(change);
+  else if (core::is_reserve(change))
+    outage.departure = OutageCause::deregistered;
+  if (change.past || !change.earlier) return;
+  outage.has_worked = outage.has_worked || change.earlier->times.up_since_ms != 0;
+  const bool had_failed =
+      change.old_status != core::Status::starting && change.old_status != core::Status::out_of_service;
+  const bool is_taken_out =
+      change.new_status ? change.cause == core::Cause::drained : outage.departure == OutageCause::deregistered;
+  outage.is_failure_handled = outage.is_failure_handled || (had_failed && is_taken_out);
 }
 
-/// An instance that starts explains nothing, so a crash loop stays a failure. Otherwise a failure gives way only to a
-/// later change, such as a drain.
-void ServiceOutages::update_cause(const Sight& sight, Outage& outage) {
-  const core::OutageEvidence evidence = sight.node.outage_evidence(sight.service);
-  const std::optional<OutageCause> news = std::exchange(outage.news, std::nullopt);
-  const OutageCause cause = std::max(evidence.cause, news.value_or(OutageCause::starting));
-  if (core::is_failure(cause) || (cause != OutageCause::starting && (news || !core::is_failure(outage.cause))))
-    outage.cause = cause;
+/// A failure stays the cause while replacements start and neighbours change, until somebody has dealt with it.
+void ServiceOutages::update_cause(const ServiceNow& service, Outage& outage) {
+  const core::OutageEvidence evidence = service.node.outage_evidence(service.name);
+  const std::optional<OutageCause> departure = std::exchange(outage.departure, std::nullopt);
+  const bool is_handled = std::exchange(outage.is_failure_handled, false);
   outage.has_worked = outage.has_worked || evidence.has_worked;
+  if (service.supply.own == 0 && !departure) return;
+  const OutageCause cause = std::max(evidence.cause, departure.value_or(OutageCause::starting));
+  if (cause == OutageCause::evicted && outage.cause == OutageCause::failed) return;  // the crash says more
+  if (core::is_failure(cause) || !core::is_failure(outage.cause) || is_handled) outage.cause = cause;
 }
 
-void ServiceOutages::update_failover(const Sight& sight, State& state) {
-  state.has_reserve_up = sight.supply.reserves_up > 0;
-  if (sight.supply.reserves_serving == 0)
+void ServiceOutages::update_failover(const ServiceNow& service, State& state) {
+  state.has_reserve_up = service.supply.reserves_up > 0;
+  if (service.supply.reserves_serving == 0) {
     state.failover.reset();
-  else if (!state.failover)
-    state.failover = {state.told_failover_ms.value_or(sight.at_ms),
-                      names_of_serving_reserves(*sight.node.service(sight.service))};
-}
-
-void ServiceOutages::tell_outage(const Sight& sight, State& state, Finding end) {
-  if (sight.node.state() != core::NodeState::ready) return;
-  if (state.outage && state.outage->has_worked && !state.told_outage_ms) {
-    state.told_outage_ms = state.outage->since_ms;
-    if (state.outage->is_adopted) return;
-    const OutageWords& words = words_for(state.outage->cause);
-    record({.at_ms = state.outage->since_ms,
-            .cause = cause_number("outage_began"),
-            .reason = words.reason,
-            .noted_finding = words.finding},
-           sight);
-  } else if (!state.outage && state.told_outage_ms) {
-    std::string_view reason = "an instance works again";
-    if (end != Finding::none)
-      reason = end == Finding::retired ? "it was retired" : "this node has stopped waiting for it";
-    record({.at_ms = std::max(sight.at_ms, *state.told_outage_ms),
-            .cause = cause_number("outage_ended"),
-            .other_ms = std::exchange(state.told_outage_ms, std::nullopt),
-            .reason = reason,
-            .noted_finding = end},
-           sight);
+  } else if (!state.failover) {
+    state.failover = {state.told_failover ? state.told_failover->since_ms : service.at_ms,
+                      names_of_serving_reserves(*service.node.service(service.name))};
+    state.have_reserves_changed = false;
   }
 }
 
-void ServiceOutages::tell_failover(const Sight& sight, State& state) {
-  if (sight.node.state() != core::NodeState::ready) return;
-  if (state.failover) {
-    if (state.told_failover_ms) return;
-    state.had_only_reserves = !state.told_outage_ms && !sight.works();
-    if (state.had_only_reserves) return;
-    state.told_failover_ms = sight.at_ms;
-    const OutageWords words =
-        state.outage ? words_for(state.outage->cause) : OutageWords{Finding::too_few, "too few of its instances work"};
-    return record({.at_ms = sight.at_ms,
-                   .cause = cause_number("failover_began"),
-                   .reason = words.reason,
-                   .noted_finding = words.finding,
-                   .host_name = state.failover->served_by},
-                  sight);
+void ServiceOutages::tell(const ServiceNow& service, State& state, Finding end) {
+  if (service.node.state() != core::NodeState::ready) return;
+  tell_end_of_outage(service, state, end);
+  tell_outage(service, state);
+  state.failover ? tell_failover(service, state) : tell_end_of_failover(service, state);
+}
+
+void ServiceOutages::tell_end_of_outage(const ServiceNow& service, State& state, Finding end) {
+  if (!state.told_outage) return;
+  ToldOutage& told = *state.told_outage;
+  if (state.outage && service.supply.own > 0 && std::exchange(told.may_be_hidden, false)) {
+    told.ended_ms.reset();
+    state.outage->since_ms = told.since_ms;
+    state.outage->has_worked = true;
   }
-  const bool had_only_reserves = std::exchange(state.had_only_reserves, false);
-  if (!state.told_failover_ms && !(had_only_reserves && sight.works())) return;
-  const bool is_idle = sight.works() && sight.node.has_idle_reserve(sight.service);
-  OutageWords words{had_only_reserves ? Finding::no_own : Finding::none, "its own instances take the calls"};
-  if (!is_idle) words = {Finding::reserve_lost, "its reserve has failed or left"};
-  record({.at_ms = std::max(sight.at_ms, state.told_failover_ms.value_or(0)),
-          .cause = cause_number("failover_ended"),
-          .other_ms = std::exchange(state.told_failover_ms, std::nullopt),
+  if (!state.outage && !told.ended_ms) told.ended_ms = std::max(service.at_ms, told.since_ms);
+  if (!told.ended_ms) return;
+  if (told.may_be_hidden && service.works &&
+      std::chrono::milliseconds(service.at_ms - *told.ended_ms) < failures_found_within)
+    return;
+  std::string_view reason = "an instance works again";
+  if (end != Finding::none)
+    reason = end == Finding::retired ? "it was retired" : "this node has stopped waiting for it";
+  record({.at_ms = *told.ended_ms,
+          .cause = cause_number("outage_ended"),
+          .other_ms = told.since_ms,
+          .reason = reason,
+          .noted_finding = end},
+         service);
+  state.told_outage.reset();
+}
+
+/// It is told again when it becomes a failure or ceases to be one, so that the history and the next run know that.
+void ServiceOutages::tell_outage(const ServiceNow& service, State& state) {
+  if (!state.outage || !state.outage->has_worked) return;
+  const Outage& outage = *state.outage;
+  if (state.told_outage && state.told_outage->is_failure == core::is_failure(outage.cause)) return;
+  state.told_outage = {outage.since_ms, core::is_failure(outage.cause)};
+  const OutageWords& words = words_for(outage.cause);
+  record({.at_ms = std::max(service.at_ms, outage.since_ms),
+          .cause = cause_number("outage_began"),
+          .other_ms = outage.since_ms < service.at_ms ? std::optional(outage.since_ms) : std::nullopt,
           .reason = words.reason,
           .noted_finding = words.finding},
-         sight);
+         service);
 }
 
-void ServiceOutages::record(Event event, const Sight& sight) {
-  event.name = sight.service;
+/// It is told again when other reserves take over.
+void ServiceOutages::tell_failover(const ServiceNow& service, State& state) {
+  if (!state.failover || (state.told_failover && state.told_failover->served_by == state.failover->served_by)) return;
+  state.had_only_reserves = !state.told_failover && !state.told_outage && !service.works;
+  if (state.had_only_reserves) return;
+  OutageWords words{service.works ? Finding::too_few : Finding::no_own, "too few of its own instances can take calls"};
+  if (state.outage) words = words_for(state.outage->cause);
+  record({.at_ms = service.at_ms,
+          .cause = cause_number("failover_began"),
+          .other_ms = state.told_failover ? std::optional(state.told_failover->since_ms) : std::nullopt,
+          .reason = words.reason,
+          .noted_finding = words.finding,
+          .host_name = state.failover->served_by},
+         service);
+  state.told_failover = {state.told_failover ? state.told_failover->since_ms : service.at_ms,
+                         state.failover->served_by};
+}
+
+void ServiceOutages::tell_end_of_failover(const ServiceNow& service, State& state) {
+  const bool had_only_reserves = std::exchange(state.had_only_reserves, false);
+  const std::optional<api::v1::Failover> told = std::exchange(state.told_failover, std::nullopt);
+  if (!told && !(had_only_reserves && service.works)) return;
+  OutageWords words{told ? Finding::none : Finding::no_own, "its own instances take the calls"};
+  if (!service.works || service.supply.reserves_idle == 0)
+    words = {Finding::reserve_lost, "its reserve has failed or left"};
+  record({.at_ms = std::max(service.at_ms, told ? told->since_ms : 0),
+          .cause = cause_number("failover_ended"),
+          .other_ms = told ? std::optional(told->since_ms) : std::nullopt,
+          .reason = words.reason,
+          .noted_finding = words.finding},
+         service);
+}
+
+void ServiceOutages::record(Event event, const ServiceNow& service) {
+  event.name = service.name;
   event.node = self_;
   if (event.is_of_outage())
-    outage_events_.emplace(sight.service, encode_attached(event));
+    outage_events_.emplace(service.name, encode_attached(event));
   else
     failover_events_.push_back(encode_attached(event));
 }
@@ -243,28 +315,31 @@ std::vector<std::string> ServiceOutages::take_events() {
 }
 
 void ServiceOutages::review(const core::Node& node, core::WallMs now_ms, const IsRetired& is_retired) {
-  for (std::string& service : node.services_with_unusual_supply()) states_.try_emplace(std::move(service));
+  if (node.gauges().isolated) isolated_ms_ = now_ms;
+  was_isolated_lately_ = std::chrono::milliseconds(std::abs(now_ms - isolated_ms_)) < renewals_known_within;
+  for (std::string& name : node.services_with_unusual_supply()) states_.try_emplace(std::move(name));
   std::vector<States::iterator> without_instances;
   for (auto place = states_.begin(); place != states_.end();) {
-    auto& [service, state] = *place;
-    const Sight sight{node, service, node.supply(service), now_ms};
+    State& state = place->second;
+    const ServiceNow service = look_at(node, place->first, now_ms);
     Finding end = Finding::none;
-    if (sight.works()) {
+    if (service.works) {
       state.outage.reset();
-    } else if (sight.supply.own > 0) {
+    } else if (service.supply.own > 0) {
       if (!state.outage) state.outage = Outage{{now_ms, OutageCause::starting}};
       state.outage->last_own_ms = now_ms;
-      update_cause(sight, *state.outage);
+      update_cause(service, *state.outage);
     } else if (state.outage && node.state() == core::NodeState::ready) {
       if (std::chrono::milliseconds(now_ms - state.outage->last_own_ms) >= EmptyServices::memory)
         end = Finding::forgotten;
-      if (is_retired(service, state.outage->last_own_ms)) end = Finding::retired;
+      if (is_retired(service.name, state.outage->last_own_ms)) end = Finding::retired;
       if (end != Finding::none) state.outage.reset();
     }
-    update_failover(sight, state);
-    tell_outage(sight, state, end);
-    tell_failover(sight, state);
-    if (state.outage && !node.has_instances(service)) without_instances.push_back(place);
+    update_failover(service, state);
+    if (std::exchange(state.have_reserves_changed, false) && state.failover)
+      state.failover->served_by = names_of_serving_reserves(*node.service(service.name));
+    tell(service, state, end);
+    if (state.outage && !node.has_instances(service.name)) without_instances.push_back(place);
     place = state.is_empty() ? states_.erase(place) : std::next(place);
   }
   forget_excess(node, std::move(without_instances), now_ms);
@@ -273,6 +348,7 @@ void ServiceOutages::review(const core::Node& node, core::WallMs now_ms, const I
 /// The oldest go first, and those that were ended on purpose before the others.
 void ServiceOutages::forget_excess(const core::Node& node, std::vector<States::iterator> without_instances,
                                    core::WallMs now_ms) {
+  is_full_ = without_instances.size() >= EmptyServices::services_max;
   if (without_instances.size() <= EmptyServices::services_max) return;
   model::stable_sort(without_instances, {}, [](States::iterator one) {
     return std::pair(core::is_failure(one->second.outage->cause), one->second.outage->last_own_ms);
@@ -280,7 +356,7 @@ void ServiceOutages::forget_excess(const core::Node& node, std::vector<States::i
   without_instances.resize(without_instances.size() - EmptyServices::services_max);
   for (const States::iterator place : without_instances) {
     place->second.outage.reset();
-    tell_outage({node, place->first, {}, now_ms}, place->second, Finding::forgotten);
+    tell({node, place->first, {}, now_ms}, place->second, Finding::forgotten);
     states_.erase(place);
   }
 }
@@ -301,20 +377,22 @@ bool ServiceOutages::has_outage(std::string_view service) const {
 /// Those with a reserve come first, since a message has room for only so many.
 std::vector<peer::OutageNotice> ServiceOutages::notices(const core::Node& node, core::WallMs now_ms) const {
   std::vector<peer::OutageNotice> out;
-  for (const bool has_instances : {true, false})
+  for (const bool has_reserves : {true, false})
     for (const auto& [service, state] : states_)
-      if (state.outage && node.has_instances(service) == has_instances && node.supply(service).own == 0)
-        out.push_back({service, now_ms - state.outage->since_ms, now_ms - state.outage->last_own_ms,
-                       static_cast<std::uint8_t>(state.outage->cause)});
+      if (const auto& outage = state.outage; outage && node.has_reserves(service) == has_reserves)
+        out.push_back({service, now_ms - outage->since_ms, now_ms - outage->last_own_ms,
+                       static_cast<std::uint8_t>(outage->cause), outage->has_worked});
   return out;
 }
 
+/// The notice may come before or after the instances, which do not show a failure whose instance was evicted.
 void ServiceOutages::adopt(const core::Node& node, const peer::OutageNotice& notice, core::WallMs now_ms) {
-  if (node.supply(notice.service).own > 0) return;
+  if (look_at(node, notice.service, now_ms).works || (is_full_ && !node.has_instances(notice.service))) return;
+  if (std::chrono::milliseconds(notice.last_own_age_ms) >= EmptyServices::memory) return;
   std::optional<Outage>& outage = states_[notice.service].outage;
   if (outage && outage->has_worked) return;
   const OutageCause cause = std::min(static_cast<OutageCause>(notice.cause), OutageCause::failed);
-  outage = Outage{{now_ms - notice.age_ms, cause}, now_ms - notice.last_own_age_ms, true, /*is_adopted=*/true};
+  outage = Outage{{now_ms - notice.age_ms, cause}, now_ms - notice.last_own_age_ms, notice.has_worked};
 }
 
 }  // namespace muster::app

@@ -33,7 +33,7 @@ class ServiceOutages {
   /// Call it once a second. It finds what no change shows, as when a service begins to fail open.
   void review(const core::Node& node, core::WallMs now_ms, const IsRetired& is_retired);
 
-  // The two above make events, which are returned as by encode_attached().
+  // follow() and review() make events, which these return as encode_attached() does.
 
   bool has_events() const { return !outage_events_.empty() || !failover_events_.empty(); }
   /// Returns the event of this service's outage, or an empty text.
@@ -45,7 +45,7 @@ class ServiceOutages {
   std::vector<api::v1::DisruptedService> services() const;
   bool has_outage(std::string_view service) const;
 
-  /// A node that has restarted learns from its peers which services have lost their last own instance.
+  /// A node that has restarted learns from its peers since when services are out, and why.
   std::vector<peer::OutageNotice> notices(const core::Node& node, core::WallMs now_ms) const;
   void adopt(const core::Node& node, const peer::OutageNotice& notice, core::WallMs now_ms);
 
@@ -53,44 +53,59 @@ class ServiceOutages {
   struct Outage : api::v1::Outage {
     core::WallMs last_own_ms = 0;  ///< when the service last had an own instance
     bool has_worked = false;       ///< a service that starts for the first time makes no event
-    bool is_adopted = false;       ///< it began before this node knew the service
-    /// Set by a change of an own instance, until the next review: how that has left, or else `starting`.
-    std::optional<core::OutageCause> news = {};
+    // What changes have shown since the cause was last decided:
+    std::optional<core::OutageCause> departure = {};  ///< how an own instance has left
+    bool is_failure_handled = false;                  ///< an instance that had failed was drained or deregistered
   };
+  /// An outage whose beginning the events have told, but not yet its end.
+  struct ToldOutage {
+    core::WallMs since_ms = 0;
+    bool is_failure = false;
+    /// An earlier run has told it. After a start, dead instances seem to work until they have been checked again.
+    bool may_be_hidden = false;
+    std::optional<core::WallMs> ended_ms = {};
+  };
+  /// A node that is not ready follows the present, but tells nothing yet.
   struct State {
     std::optional<Outage> outage;
-    std::optional<api::v1::Failover> failover;
+    std::optional<ToldOutage> told_outage;
+    std::optional<api::v1::Failover> failover, told_failover;
     bool has_reserve_up = false;
-    // What the events have said: the time of each beginning that has no end yet. A node that is not ready says nothing.
-    std::optional<core::WallMs> told_outage_ms, told_failover_ms;
-    bool had_only_reserves = false;  ///< it has lived on them without a failover, since it had no own instance
+    bool have_reserves_changed = false;  ///< since `failover` has named them
+    bool had_only_reserves = false;      ///< it has lived on them without a failover, since it had no own instance
 
     bool is_empty() const {
-      return !outage && !failover && !has_reserve_up && !told_outage_ms && !told_failover_ms && !had_only_reserves;
+      return !outage && !told_outage && !failover && !told_failover && !has_reserve_up && !had_only_reserves;
     }
   };
   using States = std::map<std::string, State, std::less<>>;
-  /// One service, as it is now.
-  struct Sight {
+  struct ServiceNow {
     const core::Node& node;
-    const std::string& service;
+    const std::string& name;
     core::Supply supply;
     core::WallMs at_ms = 0;
-
-    bool works() const;
+    bool works = false;
   };
 
-  void follow_service(const Sight& sight, std::span<const core::Change> changes);
+  ServiceNow look_at(const core::Node& node, const std::string& service, core::WallMs at_ms) const;
+  void remember_instance(const Event& event);
+  void follow_service(const ServiceNow& service, std::span<const core::Change> changes);
   static void note_change(const core::Change& change, bool has_own, Outage& outage);
-  static void update_cause(const Sight& sight, Outage& outage);
-  static void update_failover(const Sight& sight, State& state);
-  void tell_outage(const Sight& sight, State& state, Finding end = Finding::none);
-  void tell_failover(const Sight& sight, State& state);
-  void record(Event event, const Sight& sight);
+  static void update_cause(const ServiceNow& service, Outage& outage);
+  static void update_failover(const ServiceNow& service, State& state);
+  void tell(const ServiceNow& service, State& state, Finding end = Finding::none);
+  void tell_end_of_outage(const ServiceNow& service, State& state, Finding end);
+  void tell_outage(const ServiceNow& service, State& state);
+  void tell_end_of_failover(const ServiceNow& service, State& state);
+  void tell_failover(const ServiceNow& service, State& state);
+  void record(Event event, const ServiceNow& service);
   void forget_excess(const core::Node& node, std::vector<States::iterator> without_instances, core::WallMs now_ms);
 
   const std::uint64_t self_;
   States states_;
+  core::WallMs isolated_ms_ = 0;  ///< the last review at which the node was isolated
+  bool was_isolated_lately_ = false;
+  bool is_full_ = false;                                                ///< of services without instances
   std::multimap<std::string, std::string, std::less<>> outage_events_;  ///< by service
   std::vector<std::string> failover_events_;
 };

@@ -24,10 +24,11 @@ store::EventSpan checked_span(store::EventSpan span, std::string_view block) {
 }
 
 /// Moves the oldest block out of `latest`.
-void pass_over_oldest(StoredEvents::Latest& out) {
+void pass_over_oldest(StoredEvents::Latest& out, const StoredEvents::OnOlder& on_older) {
   const store::EventBlock& block = out.latest.front();
   for (const std::string_view bytes : split_events(block.bytes)) {
     const Event event = decode_event(bytes);
+    if (on_older) on_older(event);
     out.latest_older_ms = std::max(out.latest_older_ms, event.at_ms);
     if (event.clock == 0) continue;
     std::uint64_t& clock = out.older_clocks[event.node];
@@ -67,7 +68,7 @@ void learn_hosts_of_registry(EventSearch& search, const core::RegistryView& regi
 
 }  // namespace
 
-StoredEvents::Loaded StoredEvents::load(std::size_t latest_bytes) {
+StoredEvents::Loaded StoredEvents::load(std::size_t latest_bytes, const OnOlder& on_older) {
   Loaded out;
   const store::Problem problem = file_.load(out.found);
   if (out.found) {
@@ -82,7 +83,7 @@ StoredEvents::Loaded StoredEvents::load(std::size_t latest_bytes) {
         out.latest.latest.push_back({span, std::string(block)});
         for (size += block.size(); size - out.latest.latest.front().bytes.size() > latest_bytes;) {
           size -= out.latest.latest.front().bytes.size();
-          pass_over_oldest(out.latest);
+          pass_over_oldest(out.latest, on_older);
         }
       });
     });

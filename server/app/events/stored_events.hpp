@@ -52,11 +52,14 @@ class StoredEvents {
     std::vector<store::EventGap> interruptions;  ///< the starts and the steps back of the clock that the events show
   };
 
+  /// Gets the events that are too old for Latest, the oldest first. After a repair, it gets some again.
+  using OnOlder = std::function<void(const Event&)>;
+
   StoredEvents(const std::string& data_directory, std::uint64_t bytes_max, core::WallMs now_ms)
       : file_(data_directory, bytes_max, now_ms) {}
 
   /// Call it first. It reads the whole file, and keeps about `latest_bytes` of it.
-  Loaded load(std::size_t latest_bytes);
+  Loaded load(std::size_t latest_bytes, const OnOlder& on_older = {});
   /// Whether load() could not read the file. It may then be called again.
   bool is_unread() const { return file_.is_unread(); }
   /// See store::EventFile::write().

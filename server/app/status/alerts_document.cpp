@@ -204,7 +204,7 @@ void add_node_alerts(const AlertFacts& facts, std::vector<Alert>& out) {
 }
 
 std::string name_of_instance(const model::Key& key) {
-  return model::name_with_slashes(key.service) + " " + key.id;
+  return instance_label(key.service, key.id);
 }
 
 std::string some_services(std::vector<std::string> names) {

@@ -25,7 +25,8 @@ void count_supply(const Slot& slot, bool add) {
   Supply& supply = slot.service->supply;
   const auto count = [add](std::uint32_t& number) { add ? ++number : --number; };
   const bool is_own = entry.standing.rank == Rank::own;
-  if (is_own) count(supply.own);
+  count(is_own ? supply.own : supply.reserves);
+  if (entry.standing.is_idle) count(supply.reserves_idle);
   if (entry.visible != Status::up) return;
   count(is_own ? supply.own_up : supply.reserves_up);
   if (slot.lateness.doubt() == Doubt::failing) return;

@@ -57,7 +57,6 @@ std::uint32_t Standings::count_of_sound(Rank rank) const {
 
 bool Standings::add(const Entry& entry) {
   if (entry.standing.rank != Rank::own) ++reserves_;
-  if (entry.standing.is_idle) ++idle_reserves_;
   if (is_doubted_reserve_in_use(entry)) ++doubted_reserves_in_use_;
   if (is_sound_reserve(entry.standing) && entry.visible == Status::up) ++sound_reserves_in_use_;
   if (!entry.is_up_or_idle()) return false;
@@ -70,7 +69,6 @@ bool Standings::add(const Entry& entry) {
 
 bool Standings::remove(const Entry& entry) {
   if (entry.standing.rank != Rank::own) --reserves_;
-  if (entry.standing.is_idle) --idle_reserves_;
   if (is_doubted_reserve_in_use(entry)) --doubted_reserves_in_use_;
   if (is_sound_reserve(entry.standing) && entry.visible == Status::up) --sound_reserves_in_use_;
   if (!entry.is_up_or_idle()) return false;

@@ -36,7 +36,6 @@ class Standings {
   bool holds_back(Standing reserve, std::uint32_t threshold = 1) const;
   /// Whether a reserve gets calls that has a weight and is not in doubt.
   bool has_sound_reserve_in_use() const { return sound_reserves_in_use_ > 0; }
-  bool has_idle_reserve() const { return idle_reserves_ > 0; }
 
   /// The number of reserves, whatever their status.
   std::size_t reserves() const { return reserves_; }
@@ -52,7 +51,7 @@ class Standings {
   bool can_replace_silent_majority() const;
 
   std::array<std::uint32_t, ranks * doubts * 2> counts_{};
-  std::uint32_t reserves_ = 0, idle_reserves_ = 0;
+  std::uint32_t reserves_ = 0;
   std::uint32_t doubted_reserves_in_use_ = 0, sound_reserves_in_use_ = 0;
   std::uint32_t silent_ = 0;
   std::uint32_t highest_threshold_ = 1;  ///< that any reserve has had

@@ -14,6 +14,8 @@ struct Supply {
   /// Those of `own_up` that are neither preserved, nor UP only because the service fails open.
   std::uint32_t own_working = 0;
   std::uint32_t own_preserved = 0;  ///< those of `own_up` that are preserved, but are not known to fail
+  std::uint32_t reserves = 0;
+  std::uint32_t reserves_idle = 0;
   std::uint32_t reserves_up = 0;
   std::uint32_t reserves_serving = 0;  ///< those of `reserves_up` that are not known to fail
 

@@ -79,6 +79,10 @@ class OneNode(unittest.TestCase):
             hanging.add("/a")
             soon(lambda: self.assertEqual(cause(self.node), "no_response"))
             self.assertEqual(row(self.node)["statuses"], {"UP": 1})
+            since = row(self.node)["outage"]["since"]
+            self.node.stop()
+            self.node.restart()
+            soon(lambda: self.assertEqual(row(self.node).get("outage", {}).get("since"), since))
             hanging.clear()
             soon(lambda: self.assertEqual(story(self.node), ["outage_began no_response", "outage_ended"]))
 
@@ -111,6 +115,47 @@ class OneNode(unittest.TestCase):
         self.assertEqual(self.node.put("/v1/retired/services/shop", {}).status, 200)
         self.assertEqual(alerts(self.node), {"MusterServiceOnReserve": "warning"})
         self.assertEqual(story(self.node), ["outage_began failed", "failover_began failed", "outage_ended retired"])
+
+    def test_a_failure_ends_with_a_decision_about_the_failed_instance_and_not_about_its_neighbours(self):
+        for name in "ab":
+            register(self.node, "shop", name)
+        add_copies(self.node)
+        self.node.put(path("shop", "b") + "/drain", {})
+        fail_to_run(self.node, "shop", "a")
+        register(self.node, "shop", "c", status="STARTING")
+        for name in "bc":
+            self.node.delete(path("shop", name))
+            self.assertEqual(alerts(self.node), {"MusterServiceFailedOver": "critical"})
+        register(self.node, "shop", "d", status="DOWN")
+        self.node.put(path("shop", "d") + "/drain", {})
+        for _ in range(2):
+            self.assertEqual((cause(self.node), alerts(self.node)), ("drained", {"MusterServiceOnReserve": "warning"}))
+            self.node.stop()
+            self.node.restart()
+        self.assertEqual(story(self.node), ["outage_began failed", "failover_began failed", "outage_began drained"])
+
+    def test_the_reserve_that_serves_now_is_named(self):
+        register(self.node, "shop", "a")
+        register(self.node, "shop", "first", metadata=RESERVE)
+        register(self.node, "shop", "second", metadata={"muster-reserve": "last"})
+        for name in ("a", "first"):
+            self.node.delete(path("shop", name))
+        soon(lambda: self.assertEqual([one["served_by"] for one in events(self.node, "cause=failover_began")],
+                                      ["first", "second"]))
+        self.assertEqual(row(self.node)["failover"]["served_by"], "second")
+
+    def test_an_outage_outlasts_a_restart_after_many_other_events(self):
+        register(self.node, "shop", "a")
+        add_copies(self.node)
+        fail_to_run(self.node, "shop", "a")
+        with self.node.connect() as connection:
+            for number in range(3_000):
+                connection.exchange("PUT", path("other" * 40, "x" * 200), {}, {"metadata": {"n": str(number)}})
+        self.node.stop()
+        self.node.write_config("[limits]\nevents = 10\n")
+        self.node.restart()
+        self.assertEqual(story(self.node), ["outage_began failed", "failover_began failed"])
+        self.assertEqual(alerts(self.node), {"MusterServiceFailedOver": "critical"})
 
     def test_the_alert_goes_on_when_the_reserve_is_lost_or_comes_later(self):
         fail_to_run(self.node, "shop", "a")
@@ -189,6 +234,7 @@ class ThreeNodes(unittest.TestCase):
         second.restart(wipe=True)
         for node in self.nodes:
             soon(lambda node=node: self.assertEqual(alerts(node), {"MusterServiceFailedOver": "critical"}))
+        self.assertEqual(story(second), ["outage_began evicted", "failover_began evicted"])
         register(first, "shop", "b")
         for node in self.nodes:
             soon(lambda node=node: self.assertEqual((cause(node), alerts(node)), (None, {})))

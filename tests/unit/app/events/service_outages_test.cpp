@@ -15,7 +15,7 @@ struct AdoptedOutages {
   AdoptedOutages() { node.handle(core::Timer{}, {core::Monotonic{0}, start_ms}); }
 
   void adopt(const std::string& service, core::OutageCause cause, core::WallMs age_ms = 0) {
-    outages.adopt(node, {service, age_ms, age_ms, static_cast<std::uint8_t>(cause)}, start_ms);
+    outages.adopt(node, {service, age_ms, age_ms, static_cast<std::uint8_t>(cause), true}, start_ms);
   }
   void review(core::WallMs after_ms) {
     outages.review(node, start_ms + after_ms, [](const std::string&, core::WallMs) { return false; });
@@ -32,9 +32,9 @@ TEST_CASE_METHOD(AdoptedOutages, "an outage is passed on to peers, and ends a da
   adopt("shop", core::OutageCause::evicted, hour_ms);
   review(22 * hour_ms);
   const auto evicted = static_cast<std::uint8_t>(core::OutageCause::evicted);
-  CHECK(outages.notices(node, start_ms) == std::vector<peer::OutageNotice>{{"shop", hour_ms, hour_ms, evicted}});
+  CHECK(outages.notices(node, start_ms) == std::vector<peer::OutageNotice>{{"shop", hour_ms, hour_ms, evicted, true}});
   CHECK(outages.services().at(0).has_failed());
-  CHECK(told.empty());
+  CHECK(std::exchange(told, {}) == decltype(told){{"shop", Finding::evicted}});
   review(23 * hour_ms);
   CHECK(outages.services().empty());
   CHECK(told == decltype(told){{"shop", Finding::forgotten}});

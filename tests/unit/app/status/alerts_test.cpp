@@ -200,7 +200,7 @@ TEST_CASE("notices that are cut short are not decoded") {
                               {{"old", 9, true}},
                               {{"payments", "p2", 13, 12, 600, 40, "3.2.0", "3.1.0"}},
                               {{"orders", "o1", "10.0.0.5", "shop", "checks.allow", "not allowed", 70}},
-                              {{"mail", 90, 30, 6}}};
+                              {{"mail", 90, 30, 6, true}}};
   const std::string bytes = peer::encode_notices(notices);
   CHECK(peer::decode_notices(bytes) == notices);
   for (std::size_t size = 0; size < bytes.size(); ++size) CHECK_FALSE(peer::decode_notices(bytes.substr(0, size)));
