@@ -264,12 +264,13 @@ groups:
       - alert: MusterCertificateExpires
         expr: |
           muster_tls_certificate_expiry_seconds - time() < 14 * 86400
+          or min without (setting) (muster_check_certificate_expiry_seconds) - time() < 14 * 86400
           or (last_over_time(muster_tls_certificate_expiry_seconds[1d]) - time() < 0 and on (job, instance) up == 0)
           unless on (job, namespace, instance) label_replace(muster_peer_retired, "instance", "$1", "peer", "(.*)")
         labels: {severity: warning}
         annotations:
-          summary: "The certificate of {{ $labels.instance }} expires within 14 days, or has expired."
-          description: "Overwrite tls.certificate_file and tls.key_file; that needs no restart."
+          summary: "A certificate of {{ $labels.instance }} expires within 14 days, or has expired."
+          description: "Overwrite tls.certificate_file and tls.key_file, or the files of checks; that needs no restart."
           runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#what-if-a-certificate-expires'
 
       - alert: MusterTokenExpires

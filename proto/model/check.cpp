@@ -54,8 +54,8 @@ constexpr std::array<StatusWords, 8> status_words{{
      "the TLS handshake failed: the target wants a client certificate that it trusts; see checks.certificate_file"},
     {CheckOutcome::not_allowed, CheckResult::no_authorities,
      "not checked, since the node has no valid CA in checks.ca_file to verify the target"},
-    {CheckOutcome::not_allowed, CheckResult::own_certificate_outdated,
-     "not checked, since checks.certificate_file of the node has expired, or is not valid yet"},
+    {CheckOutcome::not_allowed, CheckResult::own_certificate_unusable,
+     "not checked, since checks.certificate_file of the node has expired, or is otherwise unusable"},
 }};
 
 std::string_view take_word(std::string_view& text) {
@@ -111,7 +111,6 @@ std::string unescaped_value(std::string_view text) {
 
 void read_named_word(std::string_view word, Check& out) {
   using Transport = CheckOptions::Transport;
-  using Verification = CheckOptions::Verification;
   const std::string_view name = word.substr(0, word.find('='));
   std::string_view value = word.substr(std::min(name.size() + 1, word.size()));
   bool is_known = false;
@@ -134,8 +133,7 @@ void read_named_word(std::string_view word, Check& out) {
   if (is("no_redirects")) options.no_redirects = value == "1";
   if (is("server_name")) options.server_name = unescaped_value(value);
   if (is("body")) options.body = unescaped_value(value);
-  if (is("verification"))
-    options.verification = static_cast<Verification>(take_number(value, 0, unsigned(Verification::declined)));
+  if (is("verification")) options.verifies = value == "1";
   if (is("verified_name")) options.verified_name = unescaped_value(value);
   if (!is_known) out.unread.append(" ").append(word);
 }
@@ -177,7 +175,7 @@ std::string stored_check(const Check& check) {
   add_word(out, "server_name", check.options.server_name);
   add_word(out, "body", check.options.body);
   // New words come last, where a release that does not know them writes them too.
-  add_number("verification", static_cast<unsigned>(check.options.verification));
+  add_number("verification", check.options.verifies);
   add_word(out, "verified_name", check.options.verified_name);
   return out.append(check.unread);
 }

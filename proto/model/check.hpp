@@ -36,9 +36,6 @@ struct CheckOptions {
   static constexpr std::uint32_t interval_max_ms = 30U * 24 * 3'600'000, timeout_max_ms = 300'000;
   /// The values are stored.
   enum class Transport : std::uint8_t { usual, tls, plain };
-  /// Whether the certificate of the target is verified. It is decided when the check is registered. With `declined`,
-  /// the node could have verified, and the registration said no. The values are stored.
-  enum class Verification : std::uint8_t { off, on, declined };
 
   // These two are set if Check's whole seconds, within their limits, cannot say the same.
   std::uint32_t interval_ms = 0;
@@ -52,10 +49,9 @@ struct CheckOptions {
   std::string server_name = {};  ///< for TLS, in place of the host name
   std::string body = {};
   // Nodes of 0.6.0 keep these two, but verify nothing.
-  Verification verification = Verification::off;
+  bool verifies = false;           ///< the certificate of the target; it is decided when the check is registered
   std::string verified_name = {};  ///< the host that the definition named, if the nodes connect to another in its place
 
-  bool verifies() const { return verification == Verification::on; }
   bool operator==(const CheckOptions&) const = default;
 };
 
@@ -89,7 +85,7 @@ struct Check {
   CheckOptions options = {};
   std::string unread = {};  ///< what a later release has added, or all of an unknown check; it is stored again as it is
 
-  /// What a request has said about verification. It is never stored: an API turns it into `options.verification`.
+  /// What a request has said about verification. It is never stored: an API turns it into `options.verifies`.
   enum class VerificationWish : std::uint8_t { no_request, unsaid, verify, skip };
   VerificationWish verification_wish = VerificationWish::no_request;
 
@@ -157,7 +153,7 @@ struct CheckResult {
   static constexpr std::uint16_t tls_failed = 1, untrusted_certificate = 2, certificate_of_other_name = 3,
                                  outdated_certificate = 4, client_certificate_refused = 5;
   /// The statuses of `not_allowed` if the node lacks what the handshake needs.
-  static constexpr std::uint16_t no_authorities = 1, own_certificate_outdated = 2;
+  static constexpr std::uint16_t no_authorities = 1, own_certificate_unusable = 2;
 
   CheckOutcome outcome = CheckOutcome::untried;
   std::uint16_t status = 0;  ///< of `http_status` and `grpc_status`

@@ -38,7 +38,7 @@ bool read_check(Element value, RequestedCheck& out, Faults& faults) {
                                                           "port", "resolve", "last",    "warning",    "verify"};
   Check& check = out.check;
   std::string service;
-  bool kind_given = false, timeout_given = false, verifies = false;
+  bool kind_given = false, timeout_given = false;
   const bool read = read_object(value, "check.", parts, faults, [&](std::size_t index, Element part) {
     const std::string_view name = parts[index];
     const std::string field = "check." + std::string(name);
@@ -50,7 +50,7 @@ bool read_check(Element value, RequestedCheck& out, Faults& faults) {
     if (name == "timeout_s")
       return timeout_given = read_check_number(part, field, Check::timeout_max_s, check.timeout_s, faults);
     if (name == "port") return read_check_number(part, field, 65535, check.port, faults);
-    if (name == "verify") return read_boolean(part, field, verifies, faults);
+    if (name == "verify") return read_boolean(part, field, check.options.verifies, faults);
     return out.resolve_given = read_boolean(part, field, check.resolve, faults);
   });
   if (!read) return false;
@@ -59,9 +59,8 @@ bool read_check(Element value, RequestedCheck& out, Faults& faults) {
   if (!is_http && !check.path.empty()) return faults.add("check.path", "is allowed only with the kinds http and https");
   if (check.kind != CheckKind::grpc && !service.empty())
     return faults.add("check.service", "is allowed only with the kind grpc");
-  if (verifies && check.kind != CheckKind::https && check.kind != CheckKind::grpc)
+  if (check.options.verifies && check.kind != CheckKind::https && check.kind != CheckKind::grpc)
     return faults.add("check.verify", "is allowed only with the kinds https and grpc");
-  if (verifies) check.options.verification = model::CheckOptions::Verification::on;
   if (!is_http) check.path = service;
   if (is_http && check.path.empty()) check.path = "/";
   if (is_http && !check.path.starts_with('/'))
@@ -79,7 +78,7 @@ bool add_check(RequestedCheck requested, bool address_given, bool host_name_give
   if (check.kind != CheckKind::none && model::port_of(check, instance.port, instance.secure_port) == 0)
     return faults.add("port", "must be given, since the check connects to it; or give check.port");
   const model::Port checked_port{model::port_of(check, instance.port, instance.secure_port), true};
-  if (check.options.verifies() && check.kind == CheckKind::grpc && instance.secure_port != checked_port)
+  if (check.options.verifies && check.kind == CheckKind::grpc && instance.secure_port != checked_port)
     return faults.add("check.verify", "needs TLS, which a gRPC check uses only at the secure_port");
   instance.checks = {check};
   return true;

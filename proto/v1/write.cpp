@@ -100,7 +100,7 @@ void write_check(JsonWriter& out, const model::Check& check, const LastCheckOut*
   if (check.port != 0) out.count("port", check.port);
   out.count("interval_s", check.interval_s).count("timeout_s", check.timeout_s).boolean("resolve", check.resolve);
   const bool is_grpc_with_tls = check.kind == model::CheckKind::grpc && (check.tls || check.id.empty());
-  if ((check.kind == model::CheckKind::https || is_grpc_with_tls) && check.options.verifies())
+  if ((check.kind == model::CheckKind::https || is_grpc_with_tls) && check.options.verifies)
     out.boolean("verify", true);
   if (warns) out.boolean("warning", true);
   if (last != nullptr) {

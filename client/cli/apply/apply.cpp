@@ -60,10 +60,16 @@ void add_differences(const Document& before, const Document& after, const std::s
   }
 }
 
+/// Many entries may get the same warning, which is shown once.
+void note_warnings(const Document& response, std::set<std::string>& shown) {
+  for (const Document& warning : response["warnings"].items())
+    if (shown.insert(warning.text()).second) note("warning: " + warning.text());
+}
+
 /// A node judges every entry before the first is written. Each entry gets `owner`, or else keeps the one that it has.
 /// Returns the names of those that would be taken from another owner.
 std::vector<std::string> plan_registrations(Session& session, std::vector<Document>& entries, const std::string& owner,
-                                            Batch& batch) {
+                                            Batch& batch, std::set<std::string>& shown_warnings) {
   std::vector<std::string> taken;
   std::set<std::string> seen_services;
   Progress progress;
@@ -80,6 +86,8 @@ std::vector<std::string> plan_registrations(Session& session, std::vector<Docume
       plan = session.read(put(session, entry, {{"dry_run", "true"}}));
     }
     if (!present.empty() && owner_of(plan["after"]) != present) taken.push_back(name_of(entry) + " (" + present + ")");
+    if (plan["warnings"]) progress.clear();
+    note_warnings(plan, shown_warnings);
     std::set<std::string> fields;
     add_differences(plan["before"], plan["after"], "", fields);
     const Document row = plan["after"].with("service", entry["service"]).with("id", entry["id"]);
@@ -114,18 +122,13 @@ std::vector<Document> read_others(Session& session, const std::map<std::string, 
   return others;
 }
 
-/// Many entries may get the same warning, which is shown once.
-void note_warnings(const Admin::Response& response, std::set<std::string>& shown) {
-  for (const Document& warning : Document::parse(response.body)["warnings"].items())
-    if (shown.insert(warning.text()).second) note("warning: " + warning.text());
-}
-
 int run_apply(const Arguments& arguments) {
   const std::string owner = owner_in(arguments);
   std::vector<Document> entries = read_instance_file(arguments.text("FILE"));
   Session session(arguments);
   Batch batch{.participle = "changed", .stops_at_failure = true};
-  if (const auto taken = plan_registrations(session, entries, owner, batch);
+  std::set<std::string> warnings;
+  if (const auto taken = plan_registrations(session, entries, owner, batch, warnings);
       !taken.empty() && !arguments.has("--take-over"))
     batch.refusal =
         "these have another owner: " + first_of(taken) + "; nothing was changed. Add --take-over to change their owner";
@@ -138,12 +141,11 @@ int run_apply(const Arguments& arguments) {
   if (entries.empty() && !batch.instances.empty() && !arguments.has("--force"))
     batch.refusal = "the file has no instance; nothing was changed. Add --force to deregister all";
   batch.before = [](const Document& one) { return one["before"].text(state_before(one)); };
-  std::set<std::string> warnings;
   batch.write = [&](const std::string& service, const std::string& id) {
     const auto entry = wanted.find(service + "/" + id);
     if (entry == wanted.end()) return session.admin().cancel(service, id);
     auto response = put(session, entry->second, {{"w", "2"}});
-    if (response) note_warnings(*response, warnings);
+    if (response) note_warnings(Document::parse(response->body), warnings);
     return response;
   };
   run_batch(session, arguments, batch);

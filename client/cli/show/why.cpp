@@ -36,6 +36,8 @@ void add_check(Table& table, const Document& check) {
   table.add({"Check", joined({check["kind"].text(), check["path"].text(check["service"].text()), port,
                               "every " + check["interval_s"].text() + "s"},
                              " ")});
+  if (check["verify"] || check["kind"].is("https"))
+    table.add({"Certificate", check["verify"] ? "is verified" : "is not verified"});
   if (const Document last = check["last"]) {
     const std::string witness = last["confirmed_by"] ? "confirmed by " + last["confirmed_by"].text() : "";
     table.add({"Last result", joined({last["detail"].text(),

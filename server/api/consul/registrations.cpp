@@ -201,14 +201,11 @@ void Writes::put_with_known_checks(const ExchangePtr& exchange, wire::Service se
   put(exchange, std::move(service), replaces || moves ? nullptr : edit, replaced);
 }
 
-void Writes::decide_verification(Exchange& exchange, wire::Service& service, const Replaced& replaced) {
-  core::EntryPtr known = registry_.core().instance(wire::key_of(service)).entry;
-  if (!known && !replaced.empty()) known = replaced.front();
-  const std::vector<model::Check> earlier = known ? registered_service(*known).checks : std::vector<model::Check>();
+void Writes::decide_verification(Exchange& exchange, wire::Service& service) {
   const std::string warning =
       "TLSSkipVerify is ignored: the node has no checks.ca_file, so no certificate is verified.";
   for (model::Check& check : service.checks) {
-    if (wire::decide_verification(check, earlier, settings_.can_verify_checks)) continue;
+    if (wire::decide_verification(check, settings_.can_verify_checks)) continue;
     access_.warn(*exchange.request.caller, "Consul field " + in_quotes("TLSSkipVerify") + " not fully honoured",
                  warning);
     if (exchange.warnings.find(warning) == std::string::npos)
@@ -218,7 +215,7 @@ void Writes::decide_verification(Exchange& exchange, wire::Service& service, con
 
 void Writes::put(const ExchangePtr& exchange, wire::Service service, std::shared_ptr<const core::CheckEdit> edit,
                  const Replaced& replaced) {
-  decide_verification(*exchange, service, replaced);
+  decide_verification(*exchange, service);
   model::Instance instance;
   if (const auto error = wire::to_instance(service, settings_.instance, instance)) {
     access_.note_refused_registration(exchange->request, wire::key_of(service), setting_refusal(*error));

@@ -2,13 +2,12 @@
 
 #include <arpa/inet.h>
 
-#include <algorithm>
 #include <cstdio>
 #include <random>
+#include <utility>
 
 #include "server/api/common/check_refusal.hpp"
 #include "server/api/common/conflict.hpp"
-#include "server/core/base/record.hpp"
 
 namespace muster::api::v1 {
 namespace {
@@ -38,12 +37,10 @@ void note_refusal_by_setting(Access& access, const Request& request,
     access.note_refused_request(request, unknown_address_refusal());
 }
 
-bool drop_verification(model::Instance& instance, const core::EntryPtr& known) {
-  const auto verifies = [](const model::Check& check) { return check.options.verifies(); };
-  if (std::ranges::none_of(instance.checks, verifies)) return false;
-  if (known && std::ranges::any_of(core::checks_of(known->record), verifies)) return false;
-  for (model::Check& check : instance.checks) check.options.verification = model::CheckOptions::Verification::off;
-  return true;
+bool drop_verification(model::Instance& instance) {
+  bool was_asked = false;
+  for (model::Check& check : instance.checks) was_asked |= std::exchange(check.options.verifies, false);
+  return was_asked;
 }
 
 std::string pick_id(const model::Instance& instance) {
@@ -68,8 +65,7 @@ std::vector<std::string> warnings_of(const core::Key& key, const Requested& requ
     warnings.emplace_back("The name of the service has blanks around it, so callers do not find it without them.");
   if (!outcome.other_host.empty()) warnings.push_back(conflict_text(outcome, may_read));
   if (!outcome.unresolved_name.empty()) warnings.push_back(unresolved_name_warning(outcome));
-  if (requested.verification_dropped)
-    warnings.emplace_back("check.verify is ignored: the node has no checks.ca_file, so no certificate is verified.");
+  if (requested.verification_dropped) warnings.emplace_back(dropped_verification_warning);
   if (outcome.only_in_memory)
     warnings.emplace_back("This node has no data_dir. If all nodes restart, the instance is lost.");
   if (requested.got_proxy_address)

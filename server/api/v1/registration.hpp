@@ -20,9 +20,10 @@ std::string pick_id(const model::Instance& instance);
 void note_refusal_by_setting(Access& access, const Request& request,
                              const muster::v1::Read<muster::v1::Registration>& read);
 
-/// For a node without a CA. Turns off the verification that the check asks for, unless the registered instance `known`
-/// has it already. Returns whether it has done so. `known` may be null.
-bool drop_verification(model::Instance& instance, const core::EntryPtr& known);
+/// For a node without a CA. Turns off the verification that the check asks for. Returns whether it has done so.
+bool drop_verification(model::Instance& instance);
+inline constexpr std::string_view dropped_verification_warning =
+    "check.verify is ignored: the node has no checks.ca_file, so no certificate is verified.";
 
 /// What the client requested. warnings_of() compares it with what was registered.
 struct Requested {

@@ -17,7 +17,7 @@ constexpr std::string_view only_in_memory =
     "them again";
 constexpr std::string_view lacks_authorities =
     "this node cannot run checks that verify their target, since it has no valid CA in checks.ca_file. If no node "
-    "has one, those instances keep their last status";
+    "has one, instances whose port is open keep their last status";
 constexpr std::chrono::minutes lacks_authorities_shown{2};
 
 /// The host name that the instance follows, and those to which its checks connect.

@@ -12,6 +12,7 @@ namespace muster::app {
 namespace {
 
 constexpr std::chrono::milliseconds files_period{400};
+constexpr std::chrono::seconds refused_certificate_period{5};  // it may only be not valid yet
 constexpr std::chrono::hours reminder_period{24};
 constexpr std::chrono::seconds expiry_notice_max = std::chrono::days(30);
 constexpr std::chrono::seconds alarming_expiry = std::chrono::days(14);
@@ -54,12 +55,18 @@ bool is_renewal_overdue(const net::TlsContext& tls) {
   return time_left(tls) < std::min(expiry_notice_max, (tls.not_after() - tls.not_before()) / 5);
 }
 
-std::string expiry_text(const net::TlsContext& tls) {
-  return (time_left(tls).count() <= 0 ? "expired at " : "expires at ") + date_text(tls.not_after());
+std::string expiry_text(net::TlsContext::Time end) {
+  return (end <= net::present_second() ? "expired at " : "expires at ") + date_text(end);
+}
+
+peer::Fault expiry_fault(net::TlsContext::Time end, std::string detail) {
+  return {"MusterCertificateExpires",
+          end <= net::present_second() ? "has an expired certificate" : "has a certificate that expires soon",
+          std::move(detail)};
 }
 
 std::string renewal_warning(const net::TlsContext& tls) {
-  return "the certificate " + expiry_text(tls) + ". Replace tls.certificate_file";
+  return "the certificate " + expiry_text(tls.not_after()) + ". Replace tls.certificate_file";
 }
 
 }  // namespace
@@ -173,9 +180,30 @@ std::string Credentials::switch_tls(const TlsFiles& files, net::TlsContext::Time
 }
 
 void Credentials::apply_checks(const TlsFiles& files) {
-  if (files == state_.checks.files || !update_from(state_.checks, files, check_tls_of(files))) return;
+  const auto now = net::present_second();
+  if (files == state_.checks.files && now < retry_checks_at_) return;
+  retry_checks_at_ = net::TlsContext::Time::max();
+  state_.checks.files = files;
+  state_.checks.problem = switch_checks({files.certificate, checks_in_use_.authorities}, now);
+  const std::string problem = switch_checks({checks_in_use_.certificate, files.authorities}, now);
+  if (!problem.empty()) state_.checks.problem += (state_.checks.problem.empty() ? "" : ". ") + problem;
+}
+
+/// Returns why the files in use stay, or an empty text.
+std::string Credentials::switch_checks(const TlsFiles& files, net::TlsContext::Time now) {
+  if (files == checks_in_use_) return {};
+  const auto made = check_tls_of(files);
+  if (const auto* problem = std::get_if<std::string>(&made)) return *problem;
+  const auto& tls = std::get<net::CheckTlsPtr>(made);
+  if (std::string flaw = tls->certificate_flaw(now); !flaw.empty() && files.certificate != checks_in_use_.certificate) {
+    retry_checks_at_ = now + refused_certificate_period;
+    return flaw;
+  }
+  state_.checks.value = tls;
+  checks_in_use_ = files;
   changed_();
   log_->info("read the TLS files of checks");
+  return {};
 }
 
 std::vector<std::string> Credentials::State::warnings() const {
@@ -214,8 +242,17 @@ core::WallMs Credentials::certificate_expiry_ms() const {
 }
 
 std::vector<parts::Metric> Credentials::metrics() const {
-  return {file_error_metric("tokens", !state_.tokens.problem.empty()),
-          file_error_metric("tls", !state_.tls.problem.empty() || !state_.checks.problem.empty())};
+  std::vector<parts::Metric> out{
+      file_error_metric("tokens", !state_.tokens.problem.empty()),
+      file_error_metric("tls", !state_.tls.problem.empty() || !state_.checks.problem.empty())};
+  if (!state_.checks.value) return out;
+  out.push_back({"muster_check_certificate_expiry_seconds",
+                 "When a certificate in this file for the TLS of checks expires, in seconds since 1970.",
+                 "setting",
+                 {}});
+  for (const auto& [setting, end] : state_.checks.value->expiries(net::present_second()))
+    out.back().series.emplace_back(setting, static_cast<double>(end.time_since_epoch().count()));
+  return out;
 }
 
 std::vector<peer::Fault> Credentials::faults() const {
@@ -225,9 +262,12 @@ std::vector<peer::Fault> Credentials::faults() const {
   if (!state_.tokens.problem.empty())
     out.push_back(unusable_file_fault("tokens", tokens_warning(state_.tokens.problem)));
   if (const auto& tls = state_.tls.value; tls && time_left(*tls) <= alarming_expiry)
-    out.push_back({"MusterCertificateExpires",
-                   time_left(*tls).count() <= 0 ? "has an expired certificate" : "has a certificate that expires soon",
-                   is_renewal_overdue(*tls) ? renewal_warning(*tls) : "it " + expiry_text(*tls)});
+    out.push_back(expiry_fault(
+        tls->not_after(), is_renewal_overdue(*tls) ? renewal_warning(*tls) : "it " + expiry_text(tls->not_after())));
+  if (!state_.checks.value) return out;
+  const auto now = net::present_second();
+  for (const auto& [setting, end] : state_.checks.value->expiries(now))
+    if (end - now <= alarming_expiry) out.push_back(expiry_fault(end, "one in " + setting + " " + expiry_text(end)));
   return out;
 }
 

@@ -71,6 +71,7 @@ class Credentials final : public parts::Reporter {
   void apply_tls(const TlsFiles& files);
   std::string switch_tls(const TlsFiles& files, net::TlsContext::Time now);
   void apply_checks(const TlsFiles& files);
+  std::string switch_checks(const TlsFiles& files, net::TlsContext::Time now);
   void remind();
 
   Log& log_;
@@ -79,6 +80,8 @@ class Credentials final : public parts::Reporter {
   const config::Checks check_files_;
   State state_;
   TlsFiles tls_in_use_;
+  TlsFiles checks_in_use_ = state_.checks.files;
+  net::TlsContext::Time retry_checks_at_ = net::TlsContext::Time::max();
   net::TlsContext::Time retry_tls_at_ = net::TlsContext::Time::max();  ///< when refused files may become usable
   std::function<void()> changed_;
   Found last_found_;

@@ -37,7 +37,7 @@ constexpr auto alert_rules = std::to_array<AlertRule>({
     {"MusterNodesMissing", false, about_nodes, "Bring it back, or end this alert with `muster retire --node NAME`."},
     {"MusterLinkMissing", false, about_nodes, "Check the network and the firewalls between the two."},
     {"MusterCertificateExpires", false, "what-if-a-certificate-expires",
-     "Overwrite tls.certificate_file and tls.key_file; that needs no restart."},
+     "Overwrite tls.certificate_file and tls.key_file, or the files of checks; that needs no restart."},
     {"MusterTokenExpires", false, "what-if-a-token-expires",
      "Give the clients a new token, and revoke the old one. Or move its date in the tokens file of every node."},
     {"MusterDataDamaged", true, "what-if-data-is-damaged",

@@ -6,17 +6,14 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
 #include <new>
+#include <set>
 
-#include "proto/v1/json_writer.hpp"
 #include "server/net/checks/dialogue.hpp"
 #include "server/net/tls/tls_context.hpp"
 
 namespace muster::net {
 namespace {
-
-constexpr std::chrono::seconds client_certificate_notice_max = std::chrono::days(30);
 
 /// Returns false if no certificate can have this name.
 bool expect_name(SSL* session, const core::CheckTarget& target) {
@@ -69,6 +66,7 @@ std::variant<CheckTlsPtr, std::string> CheckTls::from(const Files& files) {
     out->chain_ = read_certificates(*files.certificates);
     for (SSL_CTX* const context : {out->lenient_.get(), out->verifying_.get()})
       if (problem.empty()) problem = use_certificate(context, out->chain_, files.key, "checks");
+    if (problem.empty()) out->needed_ = CertificatePath(out->chain_, present_second()).needed();
   }
   ERR_clear_error();
   if (!problem.empty()) return problem;
@@ -80,28 +78,45 @@ bool CheckTls::can_verify(CertificateTime now) const {
                              [&](const Certificate& one) { return why_outdated(one.get(), now).empty(); });
 }
 
-bool CheckTls::has_outdated_certificate(CertificateTime now) const {
-  return !chain_.empty() && !why_outdated(chain_.front().get(), now).empty();
+std::string CheckTls::certificate_flaw(CertificateTime now) const {
+  const std::string subject = "checks.certificate_file has a certificate that ";
+  for (const X509* const one : needed_)
+    if (const std::string why = why_outdated(one, now); !why.empty()) return subject + why;
+  if (chain_.empty() || X509_check_purpose(chain_.front().get(), X509_PURPOSE_SSL_CLIENT, 0) == 1) return {};
+  return subject + "is not for client authentication";
 }
 
 std::vector<std::string> CheckTls::warnings(CertificateTime now) const {
   std::vector<std::string> out;
   if (!authorities_.empty() && !can_verify(now))
     out.push_back("checks.ca_file has no valid CA: the first " + why_outdated(authorities_.front().get(), now));
-  if (chain_.empty()) return out;
-  const X509* const own = chain_.front().get();
-  const CertificateTime end = valid_until(own);
-  // Tools renew a certificate after two thirds of its time.
-  if (has_outdated_certificate(now))
-    out.push_back("checks.certificate_file has a certificate that " + why_outdated(own, now));
-  else if (end - now < std::min(client_certificate_notice_max, (end - valid_from(own)) / 5))
-    out.push_back("checks.certificate_file has a certificate that expires at " +
-                  v1::rfc3339(std::chrono::milliseconds(end.time_since_epoch()).count()) + ". Replace it");
+  if (const std::string flaw = certificate_flaw(now); !flaw.empty())
+    out.push_back(flaw + ". Checks do not present it, so replace it");
   return out;
 }
 
+std::map<std::string, CertificateTime> CheckTls::expiries(CertificateTime now) const {
+  std::map<std::string, CertificateTime> out;
+  std::set<CertificateTime> own_ends, authority_ends;
+  for (const X509* const one : needed_) own_ends.insert(valid_until(one));
+  for (const Certificate& one : authorities_) authority_ends.insert(valid_until(one.get()));
+  if (!own_ends.empty()) out["checks.certificate_file"] = *own_ends.begin();
+  if (const auto next = authority_ends.upper_bound(now); !authority_ends.empty())
+    out["checks.ca_file"] = next == authority_ends.end() ? *authority_ends.rbegin() : *next;
+  return out;
+}
+
+bool CheckTls::has_certificate_for(const SSL* session) const {
+  const STACK_OF(X509_NAME)* const named = SSL_get0_peer_CA_list(session);
+  const int count = sk_X509_NAME_num(named);
+  for (int i = 0; i < count; ++i)
+    for (const Certificate& one : chain_)
+      if (X509_NAME_cmp(sk_X509_NAME_value(named, i), X509_get_issuer_name(one.get())) == 0) return true;
+  return count <= 0 && !chain_.empty();
+}
+
 SSL* CheckTls::new_session(const core::CheckTarget& target) const {
-  const bool verifies = target.check.options.verifies();
+  const bool verifies = target.check.options.verifies;
   std::unique_ptr<SSL, void (*)(SSL*)> session(SSL_new((verifies ? verifying_ : lenient_).get()), SSL_free);
   if (!session) throw std::bad_alloc();
   if (verifies && !expect_name(session.get(), target)) SSL_set_verify(session.get(), SSL_VERIFY_PEER, refuse_any_name);
@@ -112,14 +127,20 @@ SSL* CheckTls::new_session(const core::CheckTarget& target) const {
   return session.release();
 }
 
-std::optional<std::uint16_t> verification_failure(const SSL* session) {
-  using model::CheckResult;
+std::optional<model::CheckResult> verification_failure(const SSL* session) {
+  using model::CheckOutcome, model::CheckResult;
   const long error = SSL_get_verify_result(session);
   if (SSL_get_verify_mode(session) == SSL_VERIFY_NONE || error == X509_V_OK) return std::nullopt;
   if (error == X509_V_ERR_HOSTNAME_MISMATCH || error == X509_V_ERR_IP_ADDRESS_MISMATCH)
-    return CheckResult::certificate_of_other_name;
-  const bool is_outdated = error == X509_V_ERR_CERT_HAS_EXPIRED || error == X509_V_ERR_CERT_NOT_YET_VALID;
-  return is_outdated ? CheckResult::outdated_certificate : CheckResult::untrusted_certificate;
+    return CheckResult{CheckOutcome::bad_response, CheckResult::certificate_of_other_name};
+  if (error != X509_V_ERR_CERT_HAS_EXPIRED && error != X509_V_ERR_CERT_NOT_YET_VALID)
+    return CheckResult{CheckOutcome::bad_response, CheckResult::untrusted_certificate};
+  // The chain ends with a CA of this node's file.
+  const STACK_OF(X509)* const chain = SSL_get0_verified_chain(session);
+  if (const int size = sk_X509_num(chain);
+      size > 1 && !why_outdated(sk_X509_value(chain, size - 1), present_second()).empty())
+    return CheckResult{CheckOutcome::not_allowed, CheckResult::no_authorities};
+  return CheckResult{CheckOutcome::bad_response, CheckResult::outdated_certificate};
 }
 
 }  // namespace muster::net

@@ -1,6 +1,6 @@
 #pragma once
 
-#include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -35,10 +35,15 @@ class CheckTls {
 
   /// Whether it has a CA that is valid.
   bool can_verify(CertificateTime now) const;
-  bool has_outdated_certificate(CertificateTime now) const;
-  /// What has expired, or will soon.
+  /// Why targets would refuse the client certificate. Empty if they would not, or if there is none.
+  std::string certificate_flaw(CertificateTime now) const;
+  /// What cannot be used.
   std::vector<std::string> warnings(CertificateTime now) const;
+  /// When each file expires, by its setting. For the CAs, it is the next to expire, or the last one that has.
+  std::map<std::string, CertificateTime> expiries(CertificateTime now) const;
 
+  /// For a target that asks for a certificate: whether there is one, and the target names its CA, or none at all.
+  bool has_certificate_for(const SSL* session) const;
   /// The caller owns the result. Its handshake fails if the check verifies, and the certificate is wrong.
   SSL* new_session(const core::CheckTarget& target) const;
 
@@ -49,9 +54,10 @@ class CheckTls {
   Context verifying_;
   std::vector<Certificate> authorities_;
   std::vector<Certificate> chain_;
+  std::vector<X509*> needed_;  ///< the part of `chain_` that must be valid
 };
 
-/// Why the certificate of the target was refused, as CheckResult::status. None if it was not.
-std::optional<std::uint16_t> verification_failure(const SSL* session);
+/// Why the certificate of the target was refused. None if it was not.
+std::optional<model::CheckResult> verification_failure(const SSL* session);
 
 }  // namespace muster::net

@@ -52,6 +52,17 @@ bool is_tls_alert(const error_code& error) {
          ERR_GET_REASON(static_cast<unsigned long>(error.value())) >= SSL_AD_REASON_OFFSET;
 }
 
+/// Whether a target may give this result because it has got no client certificate. Some end the connection. Others
+/// finish the handshake, and refuse the request: nginx does so with 400.
+bool may_be_for_lack_of_certificate(const CheckResult& result) {
+  constexpr std::uint16_t permission_denied = 7, unauthenticated = 16;
+  if (result.outcome == CheckOutcome::http_status) return result.status / 100 == 4;
+  if (result.outcome == CheckOutcome::grpc_status)
+    return result.status == permission_denied || result.status == unauthenticated;
+  return result.outcome == CheckOutcome::bad_response &&
+         (result.status == 0 || result.status == CheckResult::client_certificate_refused);
+}
+
 /// Where a check may connect, in the order to try.
 struct Destinations {
   Destinations() = default;
@@ -77,7 +88,14 @@ struct Destinations {
 /// The connection of one check. Its operations fail once the time is up.
 class CheckConnection : public std::enable_shared_from_this<CheckConnection> {
  public:
-  explicit CheckConnection(asio::io_context& loop) : socket_(loop), timer_(loop) {}
+  /// What has become of the node's client certificate.
+  enum class OwnCertificate : std::uint8_t { not_asked_for, withheld, unusable, presented };
+
+  CheckConnection(asio::io_context& loop, bool may_present_certificate)
+      : socket_(loop), timer_(loop), may_present_certificate_(may_present_certificate) {}
+
+  OwnCertificate own_certificate() const { return own_certificate_; }
+  bool has_received() const { return received_ > 0; }
 
   void close_after(std::chrono::steady_clock::duration span) {
     timer_.expires_after(span);
@@ -102,15 +120,16 @@ class CheckConnection : public std::enable_shared_from_this<CheckConnection> {
     co_return dialed.outcome;
   }
 
-  awaitable<bool> shake_hands(const CheckTls& rules, const core::CheckTarget& target) {
-    SSL* const session = tls_.emplace(socket_, rules.new_session(target)).native_handle();
-    const auto note_request = [](SSL*, void* asked) {
-      *static_cast<bool*>(asked) = true;
+  awaitable<bool> shake_hands(CheckTlsPtr rules, const core::CheckTarget& target) {
+    rules_ = std::move(rules);
+    SSL* const session = tls_.emplace(socket_, rules_->new_session(target)).native_handle();
+    const auto on_request = [](SSL* asked, void* self) {
+      static_cast<CheckConnection*>(self)->choose_certificate(asked);
       return 1;
     };
-    SSL_set_cert_cb(session, note_request, &was_asked_for_certificate_);
+    SSL_set_cert_cb(session, on_request, this);
     const auto [error] = co_await tls_->async_handshake(asio::ssl::stream_base::client, with_error);
-    if (error) tls_failure_ = verification_failure(session).value_or(failure_of_handshake());
+    if (error) failure_ = verification_failure(session).value_or(failure_of_handshake());
     co_return !error;
   }
 
@@ -131,18 +150,27 @@ class CheckConnection : public std::enable_shared_from_this<CheckConnection> {
     else
       got = co_await socket_.async_read_some(asio::buffer(buffer_), with_error);
     // In TLS 1.3, a server judges the client's certificate only after the client has finished its handshake.
-    if (received_ == 0 && is_tls_alert(std::get<0>(got))) tls_failure_ = failure_of_handshake();
+    if (received_ == 0 && is_tls_alert(std::get<0>(got))) failure_ = failure_of_handshake();
     received_ += std::get<1>(got);
     co_return std::string_view(buffer_.data(), received_ > response_bytes_max ? 0 : std::get<1>(got));
   }
 
-  CheckResult failure() const {
-    return timed_out_ ? CheckResult{CheckOutcome::timed_out} : CheckResult{CheckOutcome::bad_response, tls_failure_};
-  }
+  CheckResult failure() const { return timed_out_ ? CheckResult{CheckOutcome::timed_out} : failure_; }
 
  private:
-  std::uint16_t failure_of_handshake() const {
-    return was_asked_for_certificate_ ? CheckResult::client_certificate_refused : CheckResult::tls_failed;
+  void choose_certificate(SSL* session) {
+    if (!may_present_certificate_ || !rules_->has_certificate_for(session))
+      own_certificate_ = OwnCertificate::withheld;
+    else if (!rules_->certificate_flaw(present_second()).empty())
+      own_certificate_ = OwnCertificate::unusable;
+    else
+      own_certificate_ = OwnCertificate::presented;
+    if (own_certificate_ != OwnCertificate::presented) SSL_certs_clear(session);
+  }
+
+  CheckResult failure_of_handshake() const {
+    const bool was_asked = own_certificate_ != OwnCertificate::not_asked_for;
+    return {CheckOutcome::bad_response, was_asked ? CheckResult::client_certificate_refused : CheckResult::tls_failed};
   }
 
   /// The next read shows a failure.
@@ -159,8 +187,10 @@ class CheckConnection : public std::enable_shared_from_this<CheckConnection> {
   std::array<char, 4096> buffer_;
   std::size_t received_ = 0;
   bool timed_out_ = false;
-  bool was_asked_for_certificate_ = false;
-  std::uint16_t tls_failure_ = 0;  ///< see CheckResult::status
+  const bool may_present_certificate_;
+  OwnCertificate own_certificate_ = OwnCertificate::not_asked_for;
+  CheckTlsPtr rules_;
+  CheckResult failure_{CheckOutcome::bad_response};
 };
 
 }  // namespace
@@ -267,23 +297,29 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
     if (addresses.empty()) co_return destinations.failure;
     const auto deadline = std::chrono::steady_clock::now() + target.check.timeout();
     const bool is_http = target.check.kind == model::CheckKind::http || target.check.kind == model::CheckKind::https;
-    for (unsigned redirects = 0;; ++redirects) {
-      // What this node lacks says nothing about the instance. The other nodes are asked instead.
-      if (target.tls && target.check.options.verifies() && !tls_->can_verify(present_second()))
-        co_return CheckResult{CheckOutcome::not_allowed, CheckResult::no_authorities};
-      const auto connection = std::make_shared<CheckConnection>(own_loop_);
+    bool may_present_certificate = true;
+    for (unsigned redirects = 0;;) {
+      const auto connection = std::make_shared<CheckConnection>(own_loop_, may_present_certificate);
       const CheckOutcome connected = co_await connection->connect(addresses, target, deadline);
       if (connected != CheckOutcome::passed) co_return CheckResult{connected};
       destinations.prefer(target.address);
       addresses.assign(1, target.address);
       std::string location;
       CheckResult result = co_await attempt(*connection, target, location);
-      if (result.outcome == CheckOutcome::bad_response && result.status == CheckResult::client_certificate_refused &&
-          tls_->has_outdated_certificate(present_second()))
-        co_return CheckResult{CheckOutcome::not_allowed, CheckResult::own_certificate_outdated};
+      const auto certificate = connection->own_certificate();
+      // A target that names no CAs may refuse this certificate, and yet need none.
+      if (certificate == CheckConnection::OwnCertificate::presented && result.outcome == CheckOutcome::bad_response &&
+          !connection->has_received()) {
+        may_present_certificate = false;
+        continue;
+      }
+      if (certificate == CheckConnection::OwnCertificate::unusable && may_be_for_lack_of_certificate(result))
+        co_return CheckResult{CheckOutcome::not_allowed, CheckResult::own_certificate_unusable};
       if (is_http && (result.passed() || result.is_answer())) spawn(read_rest(connection));
       std::optional<core::CheckTarget> next = redirected(target, result.status, location);
       if (!next || redirects == redirects_max) co_return result;
+      ++redirects;
+      may_present_certificate = true;
       target = std::move(*next);
     }
   }
@@ -295,7 +331,10 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
 
   awaitable<CheckResult> attempt(CheckConnection& connection, const core::CheckTarget& target, std::string& location) {
     if (target.tls) {
-      const bool secured = co_await connection.shake_hands(*tls_, target);
+      // What this node lacks says nothing about an instance whose port is open. The other nodes are asked instead.
+      if (target.check.options.verifies && !tls_->can_verify(present_second()))
+        co_return CheckResult{CheckOutcome::not_allowed, CheckResult::no_authorities};
+      const bool secured = co_await connection.shake_hands(tls_, target);
       if (!secured) co_return connection.failure();
     }
     if (target.check.kind == model::CheckKind::tcp) co_return CheckResult{CheckOutcome::passed};

@@ -42,7 +42,8 @@ std::string_view value_of_header(std::string_view line) {
 std::string authority_of(const core::CheckTarget& target) {
   if (target.check.kind == model::CheckKind::grpc && target.tls)
     if (std::string given = sendable_name(target.check.options.server_name); !given.empty()) return given;
-  const std::string name = sendable_name(target.host_name);
+  const std::string& verified = target.check.options.verified_name;
+  const std::string name = sendable_name(target.tls && !verified.empty() ? verified : target.host_name);
   std::string out = name.empty() ? model::host_in_url(target.address) : name;
   const bool is_usual = target.check.kind != model::CheckKind::grpc && target.port == (target.tls ? 443 : 80);
   if (!target.is_named || !is_usual) out.append(":").append(std::to_string(target.port));

@@ -170,6 +170,8 @@ class WithNodes(unittest.TestCase):
             (healthy().set("muster_file_error.*tokens", 1), "FileUnusable"),
             (healthy().set("muster_configuration_not_applied", 1), "ConfigurationNotApplied"),
             (healthy().set("muster_tls_certificate_expiry_seconds", 13 * 86400), "CertificateExpires"),
+            (healthy().add("muster_check_certificate_expiry_seconds", 'instance="n0",setting="a"', 13 * 86400),
+             "CertificateExpires"),
             (healthy().add("muster_token_expiry_seconds", 'instance="n0",identity="a"', 13 * 86400), "TokenExpires"),
             (healthy().set("muster_access_refused_total", lambda step: step * STEP_S * 2), "RequestsRefused"),
             (healthy().set("muster_access_throttled_total", lambda step: step), "ClientsThrottled"),

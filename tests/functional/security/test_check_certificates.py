@@ -3,6 +3,7 @@
 certificate. Method: nodes check TLS servers on loopback, which record the requests that reach them."""
 import json
 import ssl
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -13,6 +14,7 @@ from typing import Any
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import cluster
+import muster_command
 import musterd
 from check_targets import GrpcTarget, HttpTarget, Target
 
@@ -66,6 +68,10 @@ class ChecksTest(unittest.TestCase):
     def put(self, name: str, target: Target, **check: object) -> Any:
         body = {"address": "127.0.0.1", "port": target.port, "check": {"kind": "https", "interval_s": 1, **check}}
         return self.node.put(f"/v1/services/{name}/instances/a", body).json()
+
+    def muster(self, *words: str) -> str:
+        return subprocess.run([muster_command.binary(), *words], text=True, check=True, stdout=subprocess.PIPE,
+                              stderr=subprocess.STDOUT, env={"MUSTER_NODES": muster_command.url(self.node)}).stdout
 
     def instance(self, name: str, node: cluster.Node | None = None) -> Any:
         asked = node or self.node
@@ -125,7 +131,7 @@ class Verification(ChecksTest):
             self.assertIn("check.verify", json.dumps(self.put("plain", target, kind=kind, verify=True)))
             self.assertEqual(self.node.ids("plain"), [])
 
-    def test_a_stored_check_keeps_its_decision(self) -> None:
+    def test_only_a_registration_of_a_check_changes_it(self) -> None:
         self.start("")
         target = self.target(self.theirs)
         self.register("early", target)
@@ -133,18 +139,63 @@ class Verification(ChecksTest):
         self.node.wait_for_log("TLSSkipVerify is ignored")
         self.assertIn("check.verify is ignored", json.dumps(self.put("native", target, verify=True)))
         self.restart(self.with_ca)
-        self.register("early", target)
+        consul = Consul(consul_port(self.node))
+        consul.put("agent/check/register", {"Name": "ttl", "ServiceID": "early", "TTL": "10m"})
+        consul.put("agent/check/pass/ttl")
+        for enable in ("true", "false"):
+            consul.put(f"agent/service/maintenance/early?enable={enable}")
+        self.register("early", target, CheckID="other", TCP=f"127.0.0.1:{target.port}")
         for name in ("early", "asks", "native"):
             self.expect(name, "UP")
             self.assertNotIn("verify", self.instance(name)["check"])
+        self.assertRegex(self.muster("why", "native", "a"), "Certificate +is not verified")
         self.register("asks", target, TLSSkipVerify=False)
-        self.register("early", target, Timeout="3s")
+        self.register("early", target)
         for name in ("early", "asks"):
             self.expect(name, "DOWN", UNTRUSTED)
+        self.assertRegex(self.muster("why", "asks"), "Certificate +is verified")
         self.register("early", target, TLSSkipVerify=True)
         self.expect("early", "UP")
-        self.register("early", target)
-        self.expect("early", "DOWN", UNTRUSTED)
+
+    def test_apply_warns_without_a_ca_also_of_an_entry_that_it_keeps(self) -> None:
+        self.start("")
+        file = self.folder / "instances.json"
+        entry = {"service": "db", "id": "a", "address": "127.0.0.1", "port": self.target(self.ours).port,
+                 "check": {"kind": "https", "verify": True}}
+        file.write_text(json.dumps([entry]), encoding="ascii")
+        for result in ("register: done", "kept"):
+            output = self.muster("apply", str(file))
+            self.assertIn(result, output)
+            self.assertEqual(output.count("check.verify is ignored"), 1, output)
+
+    def test_the_request_names_the_host_of_the_handshake(self) -> None:
+        self.start(self.with_ca)
+        context, names = self.context(self.ours, names="DNS:localhost"), set()
+        context.sni_callback = lambda _socket, name, _context: names.add(name)
+        target = self.enterContext(HttpTarget(context, "127.0.0.2"))
+        Consul(consul_port(self.node), "127.0.0.2").register(
+            "a", Address="127.0.0.2", Port=target.port,
+            Check={"Interval": "1s", "HTTP": f"https://localhost:{target.port}/"})
+        self.expect("a", "UP")
+        self.assertEqual(names, {"localhost"})
+        self.assertIn(f"Host: localhost:{target.port}\r\n".encode(), target.requests[0])
+
+    def test_with_an_expired_ca_only_a_closed_port_fails(self) -> None:
+        old = Authority(self.folder / "old", "old", days=1, begins_in_s=-200_000)
+        self.start(self.with_ca)
+        with HttpTarget(self.context(self.ours)) as target:
+            self.register("a", target)
+            self.expect("a", "UP")
+            self.assertNotIn("MusterCertificateExpires", self.node.get("/v1/alerts").text)
+            self.trust(old)
+            self.expect("a", "UP", NO_CA)
+        self.expect("a", "DOWN", "refused")
+        self.assertRegex(self.node.get("/v1/alerts").text, "MusterCertificateExpires.*checks.ca_file expired at")
+        replace(self.ca_file, "".join(Path(one.file).read_text(encoding="ascii") for one in (old, self.ours)))
+        self.put("valid", self.target(self.ours), verify=True)
+        self.expect("valid", "UP")
+        self.register("of-the-old", self.target(old), Status="passing")
+        self.expect("of-the-old", "UP", NO_CA)
 
     def test_a_node_without_the_ca_changes_no_status_and_sends_nothing(self) -> None:
         self.start(self.with_ca)
@@ -154,8 +205,6 @@ class Verification(ChecksTest):
         for name in ("consul", "native"):
             self.expect(name, "UP")
         self.restart("")
-        self.register("consul", target)
-        self.put("native", target, verify=True)
         self.expect("consul", "UP", NO_CA)
         target.requests.clear()
         for name in ("consul", "native"):
@@ -199,30 +248,84 @@ class Handshakes(ChecksTest):
         self.put("plain", self.enterContext(HttpTarget()))
         self.expect("plain", "DOWN", "the TLS handshake failed")
 
-    def test_the_client_certificate_is_presented_and_can_be_replaced(self) -> None:
-        def install(authority: Authority, **options: Any) -> None:
-            both = "".join(Path(part).read_text(encoding="ascii") for part in authority.issue("checker", **options))
-            replace(file, both)
-
+    def install(self, authority: Authority, **options: Any) -> str:
+        """Returns the settings for this client certificate."""
         file = self.folder / "client.pem"
-        install(self.theirs)
-        self.start(f'checks.certificate_file = "{file}"\nchecks.key_file = "{file}"\n' + self.with_ca)
+        replace(file, "".join(Path(part).read_text(encoding="ascii") for part in authority.issue("checker", **options)))
+        return f'checks.certificate_file = "{file}"\nchecks.key_file = "{file}"\n'
+
+    def asking(self, mode: ssl.VerifyMode, status: int = 200) -> HttpTarget:
+        target = self.target(self.ours)
+        target.response = f"HTTP/1.1 {status} X\r\nContent-Length: 0\r\n\r\n".encode()
+        target.tls.verify_mode = mode
+        target.tls.load_verify_locations(self.ours.file)
+        return target
+
+    def test_a_target_that_needs_no_certificate_passes_with_that_of_another_ca(self) -> None:
+        self.start(self.install(self.theirs))
+        for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
+            target = self.asking(ssl.CERT_OPTIONAL)
+            target.tls.maximum_version = version
+            self.put(version.name.lower(), target)
+            self.expect(version.name.lower(), "UP")
+
+    def test_a_target_that_names_cas_gets_only_a_certificate_of_these(self) -> None:
+        self.start(self.install(self.theirs))
+        certificate, key = self.ours.issue("server")
+        for name, authority, status, detail in (("same", self.theirs, "UP", "passed"),
+                                                ("other", self.ours, "DOWN", "wants a client certificate")):
+            target = Target()
+            # Without -verify_return_error, it accepts any certificate, but not the lack of one.
+            server = self.enterContext(subprocess.Popen(
+                ["openssl", "s_server", "-accept", f"127.0.0.1:{target.port}", "-www", "-quiet", "-cert", certificate,
+                 "-key", key, "-Verify", "2", "-CAfile", authority.file], stderr=subprocess.DEVNULL))
+            self.addCleanup(server.kill)
+            self.put(name, target)
+            self.expect(name, status, detail)
+
+    def test_a_node_with_an_unusable_certificate_starts_and_blames_no_target(self) -> None:
+        self.start(self.install(self.ours, days=1, begins_in_s=-200_000))
+        self.node.wait_for_log("checks.certificate_file has a certificate that expired")
+        unusable = "checks.certificate_file of the node has expired"
+        for name, target, status, detail in (("required", self.asking(ssl.CERT_REQUIRED), "UP", unusable),
+                                             ("as-nginx", self.asking(ssl.CERT_OPTIONAL, 400), "UP", unusable),
+                                             ("optional", self.asking(ssl.CERT_OPTIONAL), "UP", "passed"),
+                                             ("sick", self.asking(ssl.CERT_OPTIONAL, 503), "DOWN", "503"),
+                                             ("closed", Target(), "DOWN", "refused")):
+            self.register(name, target, Status="passing")
+            self.expect(name, status, detail)
+
+    def test_an_unusable_certificate_replaces_none_and_an_alert_comes_before_the_expiry(self) -> None:
+        self.start(self.install(self.ours, days=13) + self.with_ca)
+        self.assertRegex(self.node.get("/v1/alerts").text,
+                         "MusterCertificateExpires.*checks.certificate_file expires at")
+        self.assertIn('muster_check_certificate_expiry_seconds{setting="checks.ca_file"}',
+                      self.node.get("/metrics").text)
+        flaws: dict[str, dict[str, Any]] = {"expired": {"days": 1, "begins_in_s": -200_000},
+                                            "is not for client": {"usage": "serverAuth"}}
+        for number, (flaw, options) in enumerate(flaws.items()):
+            self.install(self.ours, **options)
+            self.node.wait_for_log(f"a certificate that {flaw}.*earlier files stay")
+            self.put(f"s{number}", self.asking(ssl.CERT_REQUIRED))
+            self.expect(f"s{number}", "UP")
+        self.trust(self.theirs)
+        self.register("new-ca", self.target(self.theirs))
+        self.expect("new-ca", "UP")
+
+    def test_the_client_certificate_is_presented_and_can_be_replaced(self) -> None:
+        self.start(self.install(self.theirs) + self.with_ca)
         names = []
         for version in (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3):
-            target = self.target(self.ours)
-            target.tls.maximum_version, target.tls.verify_mode = version, ssl.CERT_REQUIRED
-            target.tls.load_verify_locations(self.ours.file)
+            target = self.asking(ssl.CERT_REQUIRED)
+            target.tls.maximum_version = version
             for verify in (False, True):
                 names.append(f"{version.name}-{verify}".lower())
                 self.put(names[-1], target, verify=verify)
         for name in names:
             self.expect(name, "DOWN", "wants a client certificate")
-        install(self.ours)
+        self.install(self.ours)
         for name in names:
             self.expect(name, "UP")
-        install(self.ours, days=1, begins_in_s=-200_000)
-        for name in names:
-            self.expect(name, "UP", "checks.certificate_file of the node has expired")
 
 
 if __name__ == "__main__":
