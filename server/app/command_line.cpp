@@ -123,7 +123,8 @@ void define_token_new(CLI::App& token, NewToken& wanted) {
   const auto refuse_empty = [](const std::string& text) {
     return std::string(text.empty() ? "its value is empty" : "");
   };
-  command.add_option("--expires", wanted.expires, "When the token ends: 90d, 12h, 2030-06-30 or 2030-06-30T12:00:00Z")
+  command
+      .add_option("--expires", wanted.expires, "When the token ends: 2w, 90d, 12h, 2030-06-30 or 2030-06-30T12:00:00Z")
       ->type_name("WHEN")
       ->check(refuse_empty);
   command.add_option("--from", wanted.networks, "A network from which the token is valid; repeat it for each")

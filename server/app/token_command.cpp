@@ -35,7 +35,8 @@ std::string id_of_token(const TokenLine& line) {
 /// Reads a date, a time, or a duration from now such as "90d".
 std::optional<core::WallMs> expiry_of_argument(std::string_view text, core::WallMs now_ms) {
   using std::chrono::milliseconds;
-  constexpr std::array<std::pair<char, milliseconds>, 4> units{{{'d', std::chrono::days(1)},
+  constexpr std::array<std::pair<char, milliseconds>, 5> units{{{'w', std::chrono::weeks(1)},
+                                                                {'d', std::chrono::days(1)},
                                                                 {'h', std::chrono::hours(1)},
                                                                 {'m', std::chrono::minutes(1)},
                                                                 {'s', std::chrono::seconds(1)}}};
@@ -52,9 +53,9 @@ std::variant<api::TokenLimits, std::string> limits_of(const NewToken& wanted) {
   if (!wanted.expires.empty()) {
     const core::WallMs now_ms = Clock::wall_ms();
     out.expires_ms = expiry_of_argument(wanted.expires, now_ms);
-    if (!out.expires_ms)
-      return "--expires must be a duration such as 90d or 12h, a date such as 2030-06-30, or a time such as "
-             "2030-06-30T12:00:00Z";
+    if (!out.expires_ms || out.expires_ms > api::read_token_expiry("9999-12-31T23:59:59Z"))
+      return "--expires must be a number with one of the units w, d, h, m (minutes) and s, such as 90d; or a date such "
+             "as 2030-06-30; or a time such as 2030-06-30T12:00:00Z";
     if (out.has_expired(now_ms))
       return "--expires must lie in the future; a date means the beginning of that day in UTC";
   }
@@ -119,6 +120,8 @@ ExitCode make_token(const NewToken& wanted) {
         stderr);
     std::printf("%s\n%s", token.c_str(), line.c_str());
   }
+  if (const auto expires_ms = std::get<api::TokenLimits>(limits).expires_ms)
+    std::fprintf(stderr, "It expires at %s.\n", v1::rfc3339(*expires_ms).c_str());
   if (const std::string& doubt = std::get<api::Tokens>(parsed).doubt(); !doubt.empty())
     std::fprintf(stderr, "Warning: %s.\n", doubt.c_str());
   return std::fflush(stdout) == 0 ? exit_good : exit_failed;
@@ -133,7 +136,8 @@ ExitCode list_tokens(const std::string& file) {
     std::string roles;
     for (const auto& words : {line.identity.roles.texts(), line.identity.limits.texts()})
       for (const std::string& word : words) roles.append(roles.empty() ? "" : ",").append(word);
-    rows.push_back({line.identity.name, id_of_token(line), roles, line.comment});
+    const std::string mark = line.identity.limits.has_expired(Clock::wall_ms()) ? "(expired) " : "";
+    rows.push_back({line.identity.name, id_of_token(line), roles, mark + line.comment});
   }
   std::array<std::size_t, columns> widths{};
   for (const auto& row : rows)

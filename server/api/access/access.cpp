@@ -210,14 +210,9 @@ bool Access::author_may_change(std::string_view author, std::string_view service
   const auto may_change = [&](const Roles& roles) {
     return roles.allow(Role::register_or_operate, service, settings_.matching);
   };
-  if (!tokens_ || may_change(settings_.anonymous)) return true;
-  bool has_valid_token = false;
-  for (const Identity& line : tokens_->named(core::name_of_author(author))) {
-    if (line.limits.has_expired(sources_.wall_ms())) continue;
-    if (!may_change(line.roles)) return false;
-    has_valid_token = true;
-  }
-  return has_valid_token;
+  return !tokens_ || may_change(settings_.anonymous) ||
+         (is_known_author(author) &&
+          std::ranges::all_of(tokens_->named(core::name_of_author(author)), may_change, &Identity::roles));
 }
 
 std::vector<std::string> Access::authors_of(std::string_view service) const {
@@ -417,7 +412,10 @@ Problem Access::refuse_by_limit(const Request& request) {
               " hides the address of the client. It must be in http.trusted_proxies, and send Forwarded or "
               "X-Forwarded-For.";
   else
-    detail += " is not valid from the address " + address + ". An operator can add that network in the tokens file.";
+    detail +=
+        " is not valid from the address " + address +
+        ". If that is the client's own, an operator can add it in the tokens file. If it is a proxy's, that would "
+        "admit everybody behind it: put the proxy in http.trusted_proxies, and let it send X-Forwarded-For.";
   Problem problem = unauthorized(std::move(detail));
   Request of_identity = request;
   of_identity.caller = login.identified;

@@ -148,7 +148,7 @@ class Access {
   /// Like check_service(), but counts and reports nothing.
   bool has_role(const Request& request, Role role, std::string_view service);
   /// Whether the author of a stored write may change this service, by today's tokens. A record has only the author's
-  /// name, so every token of that name must allow it. One that has expired counts as revoked.
+  /// name, so every token of that name must allow it. An expiry does not undo what a token has written.
   bool author_may_change(std::string_view author, std::string_view service) const;
   /// All identities that may change this service. The empty one stands for clients without a token.
   std::vector<std::string> authors_of(std::string_view service) const;

@@ -107,6 +107,29 @@ std::string read_roles_and_limits(const std::vector<std::string>& words, bool is
   return out.roles.texts().empty() ? "it has limits, but no role" : "";
 }
 
+/// Whether the comment of a line has a limit. `words` are those before the comment.
+bool has_limit_in_comment(std::string_view line, const std::vector<std::string>& words) {
+  std::size_t start = line.find('#');
+  while (start != std::string_view::npos && words_in(line.substr(0, start)) != words)
+    start = line.find('#', start + 1);  // that one was in quotes
+  if (start == std::string_view::npos) return false;
+  std::string comment(line.substr(start));
+  std::ranges::replace_if(
+      comment, [](char c) { return c == '#' || c == ','; }, ' ');
+  return std::ranges::any_of(words_in(comment), [](const std::string& word) {
+    return TokenLimits::is_limit(word) && word.find(':') + 1 < word.size();
+  });
+}
+
+/// Whether a release without limits would accept a line that has some, since it takes them for a part of a pattern.
+bool hides_limit_in_role(std::string_view line, const std::vector<std::string>& words) {
+  if (words.size() < 3 || std::none_of(words.begin() + 2, words.end(), TokenLimits::is_limit)) return false;
+  const std::vector<std::string> plain = plain_words_in(line);
+  Roles roles;
+  return plain.size() > 2 &&
+         std::all_of(plain.begin() + 2, plain.end(), [&](const std::string& word) { return roles.add(word); });
+}
+
 /// Whether a line has a word that is meant as a limit.
 bool has_limits(const std::string& text) {
   std::istringstream lines{text};
@@ -136,9 +159,16 @@ std::variant<Tokens, std::string> Tokens::parse_lines(const std::string& text, S
   std::istringstream lines{text};
   std::vector<std::string> patterns;
   std::string line;
-  for (int number = 1; std::getline(lines, line); ++number)
-    if (const std::string problem = out.add(split(line), patterns); !problem.empty())
-      return "line " + std::to_string(number) + ": " + problem;
+  for (int number = 1; std::getline(lines, line); ++number) {
+    const std::vector<std::string> words = split(line);
+    std::string problem = out.add(words, patterns);
+    if (problem.empty() && hides_limit_in_role(line, words))
+      problem = "a limit follows a pattern after a no-break space or a comma; put a plain space between them";
+    if (!problem.empty()) return "line " + std::to_string(number) + ": " + problem;
+    if (out.doubt_.empty() && !words.empty() && has_limit_in_comment(line, words))
+      out.doubt_ = "line " + std::to_string(number) + ": a limit of " + words[0] +
+                   " is in the comment, where it has no effect; move it before the #";
+  }
   std::erase(patterns, "*");
   out.claimed_ = PatternIndex(std::move(patterns));
   return out;

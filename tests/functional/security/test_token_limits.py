@@ -158,20 +158,50 @@ class Operators(LimitsTest):
         self.assertRegex(self.muster("whoami", MUSTER_TOKEN=token).stdout,
                          r"Expires +2999-06-30T10:00:00.000Z\nNetworks +127.0.0.0/8, 192.0.2.1, ::1\n")
         self.assertEqual({"expires_at", "networks"} & set(self.json("whoami", MUSTER_TOKEN="admin")), set())
-        short = self.new("new", "job", "--role", "read", "--expires", "2d").stdout.strip()
+        made = self.new("new", "job", "--role", "read", "--expires", "2w")
+        short = made.stdout.strip()
         self.soon(lambda: self.assertEqual(self.call(short)[0], 200))
-        end = datetime.fromisoformat(self.json("whoami", MUSTER_TOKEN=short)["expires_at"])
-        self.assertAlmostEqual(end.timestamp(), time.time() + 2 * DAY_S, delta=300)
+        end = self.json("whoami", MUSTER_TOKEN=short)["expires_at"]
+        self.assertIn(f"It expires at {end}", made.stderr)
+        self.assertAlmostEqual(datetime.fromisoformat(end).timestamp(), time.time() + 14 * DAY_S, delta=300)
+        self.assertIn("units w, d, h",
+                      self.new("new", "a", "--role", "read", "--expires", "4000000000w", code=2).stderr)
         for flag, value in (("--expires", "2020-01-01"), ("--expires", "90"), ("--expires", ""), ("--from", ""),
                             ("--expires", "2999-06-30T12:00:00"), ("--from", "10.0.0.0/33"), ("--from", "office")):
             self.assertIn(flag, self.new("new", "a", "--role", "read", flag, value, code=2).stderr)
+
+    def test_the_list_marks_an_expired_token(self) -> None:
+        self.serve({"old": f"read {expires(-1)}", "new": f"read {expires(DAY_S)}"}, options=())
+        lines = self.new("list").stdout.splitlines()
+        self.assertEqual([line.split()[0] for line in lines if "(expired)" in line], ["old"])
+
+    def test_a_limit_in_a_comment_gets_a_warning(self) -> None:
+        self.serve({"note": "read  # copied from: the wiki", "shop": "read  # made today from:192.0.2.1"}, options=())
+        warning = "line 3: a limit of shop is in the comment"
+        self.node.wait_for_log(warning)
+        self.assertIn(warning, self.ask("admin", "GET", "/v1/node").text)
+        checked = subprocess.run([musterd.binary(), "--check-config", "--tokens-file", self.tokens_file, "--listen",
+                                  "127.0.0.1:0"], capture_output=True, text=True, check=True)
+        self.assertIn(warning, checked.stderr)
+        self.assertEqual(self.call("shop")[0], 200)
+
+    def test_the_maintenance_of_a_host_outlasts_its_token(self) -> None:
+        self.serve({"job": ALL})
+        self.ask("admin", "PUT", "/v1/agent/service/register", {"Name": "a"}, "consul")
+        self.assertEqual(self.ask("job", "PUT", "/v1/agent/maintenance?enable=true", port="consul").status, 200)
+        self.write_tokens({"job": f"{ALL} {expires(-1)}"})
+        self.soon(lambda: self.assertEqual(self.call("job")[0], 401))
+        self.ask("admin", "PUT", "/v1/agent/service/register", {"Name": "b"}, "consul")
+        self.assertEqual([len(self.ask("admin", "GET", f"/v1/health/service/b{query}", port="consul").json())
+                          for query in ("", "?passing")], [1, 0])
 
     def test_a_wrong_limit_leaves_the_earlier_tokens(self) -> None:
         self.serve({"shop": "read from:127.0.9.1"}, options=())
         for limit, problem in (("expires:30.06.2999", "expires: must be"), ("from:", "from: must be"),
                                ("expires:2999-01-01 expires:2999-01-02", "it has expires: twice"),
                                ("from:127.0.0.1,10.0.0.300", "word 5 is no role"),
-                               ("register:a\u00a0expires:soon", "expires: must be")):
+                               ("register:a\u00a0expires:soon", "expires: must be"),
+                               ("register:a\u00a0expires:2999-01-01", "a limit follows a pattern after a no-break")):
             self.write_tokens({"shop": f"read {limit}"})
             self.soon(lambda problem=problem: self.assertIn(f"line 2: {problem}", self.alerts()))
             self.assertEqual(self.call("shop")[0], 401)
