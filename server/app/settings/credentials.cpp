@@ -46,6 +46,11 @@ std::string tokens_warning(const std::string& problem) {
   return problem + ". Until the file is corrected, the earlier tokens stay valid, including those that you removed";
 }
 
+/// Empty if the file leaves no doubt.
+std::string doubt_warning(const TokensPtr& tokens) {
+  return tokens && !tokens->doubt().empty() ? "access.tokens_file, " + tokens->doubt() : "";
+}
+
 std::string tls_warning(const std::string& problem) {
   return problem + ". Meanwhile, the earlier files stay in use";
 }
@@ -93,6 +98,7 @@ Credentials::Credentials(boost::asio::io_context& loop, Log& log, const config::
       timer_(loop) {
   if (!state_.tokens.value && !state_.tls.value && !state_.checks.value) return;
   reader_.emplace(loop, log, 1);
+  remind();
   check_later();
 }
 
@@ -218,7 +224,7 @@ std::vector<std::string> Credentials::State::warnings() const {
                   ". Clients that use them cannot connect. This warning ends with the next certificate or a restart");
   if (tokens.value && tokens.value->size() == 0)
     out.push_back("access.tokens_file has no tokens. Add one with `musterd token new`");
-  if (tokens.value && !tokens.value->doubt().empty()) out.push_back("access.tokens_file, " + tokens.value->doubt());
+  if (std::string doubt = doubt_warning(tokens.value); !doubt.empty()) out.push_back(std::move(doubt));
   if (tls.value)
     for (std::string& flaw : tls.value->flaws(net::present_second())) out.push_back(std::move(flaw));
   if (tls.value && net::present_second() < tls.value->not_before()) out.push_back(not_yet_valid(*tls.value));
@@ -233,7 +239,8 @@ void Credentials::remind() {
   if (present == logged_ && now < next_reminder_) return;
   logged_ = std::move(present);
   next_reminder_ = now + reminder_period;
-  for (const std::string& warning : logged_) log_->error("{}", warning);
+  for (const std::string& warning : logged_)
+    log_->log(warning == doubt_warning(state_.tokens.value) ? spdlog::level::warn : spdlog::level::err, "{}", warning);
 }
 
 core::WallMs Credentials::certificate_expiry_ms() const {
