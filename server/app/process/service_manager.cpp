@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <cstdlib>
 #include <string_view>
@@ -13,6 +12,7 @@
 #include <boost/asio/post.hpp>
 
 #include "config/value.hpp"
+#include "proto/model/number.hpp"
 
 namespace muster::app {
 namespace {
@@ -41,9 +41,8 @@ std::optional<std::chrono::microseconds> watchdog_of_this_process(Log& log) {
               config::quoted(process));
     return std::nullopt;
   }
-  std::int64_t count = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), count);
-  if (error == std::errc() && end == text.data() + text.size() && count > 0) return std::chrono::microseconds(count);
+  if (const auto count = model::parse_number<std::int64_t>(text); count && *count > 0)
+    return std::chrono::microseconds(*count);
   log->warn("WATCHDOG_USEC is ignored: {} is not a positive number of microseconds", config::quoted(text));
   return std::nullopt;
 }
