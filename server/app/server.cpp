@@ -216,9 +216,9 @@ void Server::join_cluster() {
   cluster_->isolation().inform(events_.history());
   cluster_->watchers().on_watchers(
       [this](const model::Origin& from, peer::WatchersMessage message) { census_.receive(from, std::move(message)); });
-  cluster_->on_linked([this](const net::PeerInfo& peer) {
-    if (access_audit_) access_audit_->note_link(peer);
-  });
+  if (access_audit_)
+    cluster_->observe_peers(std::bind_front(&AccessAudit::note_link, &*access_audit_),
+                            std::bind_front(&AccessAudit::note_barred, &*access_audit_));
   net_.set_upgrades(&cluster_->peers());
   cluster_->share_settings(settings, credentials_.state().tokens.value.get());
   cluster_->list().configure(settings.cluster);

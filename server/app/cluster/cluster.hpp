@@ -54,8 +54,12 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
   NoticeExchange& notices() { return notices_; }
   WatcherLinks& watchers() { return watchers_; }
 
-  /// `linked` is called for each new link, before any message of it.
-  void on_linked(std::function<void(const net::PeerInfo&)> linked) { linked_ = std::move(linked); }
+  using PeerObserver = std::function<void(const net::PeerInfo&)>;
+  /// `linked` is called for each new link, before any message of it, and `barred` for each that cluster.allow refuses.
+  void observe_peers(PeerObserver linked, PeerObserver barred) {
+    linked_ = std::move(linked);
+    barred_ = std::move(barred);
+  }
   /// Sets what this node compares with its peers: see SettingsComparison::set_own().
   void share_settings(const config::Settings& settings, const api::Tokens* tokens);
   const SettingsComparison& settings() const { return settings_; }
@@ -74,6 +78,9 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
  private:
   // net::Peers::Owner
   void peer_up(const net::PeerInfo& peer) override;
+  void peer_barred(const net::PeerInfo& peer) override {
+    if (barred_) barred_(peer);
+  }
   void peer_down(model::Origin origin, net::EndCause cause, const std::string& reason) override;
   void on_message(model::Origin origin, std::string_view message) override;
   void on_flushed(model::Origin origin) override { flush_waits_.note_flushed(origin, peers_.flushed(origin)); }
@@ -98,7 +105,8 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
   WatcherLinks watchers_{peers_, list_, registry_};
   SettingsComparison settings_;
   ClusterCounts counts_;
-  std::function<void(const net::PeerInfo&)> linked_;
+  PeerObserver linked_;
+  PeerObserver barred_;
 };
 
 }  // namespace muster::app

@@ -87,9 +87,14 @@ void Audit::add(const core::Command& command, const core::Caller& caller, core::
 }
 
 void Audit::add(const api::Request& request, api::RefusalReason reason, const api::Problem& problem) {
+  add_refusal(refusal_line(request, reason, problem, node_, Clock::wall_ms()));
+}
+
+void Audit::add_refusal(const std::string& line) {
   if (refusals_.allow({}, refusals_per_minute, std::chrono::minutes(1), Clock::monotonic()))
-    return add(refusal_line(request, reason, problem, node_, Clock::wall_ms()));
-  drop_line();
+    add(line);
+  else
+    drop_line();
 }
 
 void Audit::add_retirement(std::string_view kind, const std::string& name, const core::Caller& caller,
@@ -113,11 +118,17 @@ void Audit::add(const core::Change& change) {
   if (const auto line = rule_line(change)) add(*line);
 }
 
-void Audit::add(const std::string& line) {
-  if (waiting_.size() < std::min(waiting_bytes_max, memory_share_))
-    waiting_ += line;
+bool Audit::add(const std::string& line) {
+  const bool has_room = waiting_.size() < std::min(waiting_bytes_max, memory_share_);
+  if (has_room)
+    add_always(line);
   else
-    ++dropped_;
+    drop_line();
+  return has_room;
+}
+
+void Audit::add_always(const std::string& line) {
+  waiting_ += line;
   write_later();
 }
 

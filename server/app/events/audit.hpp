@@ -48,8 +48,12 @@ class Audit {
   /// A request that concerns this node as a whole.
   void add_node_action(std::string_view action, std::string_view result, const core::Caller& caller,
                        core::WallMs at_ms);
-  /// A complete line of audit_lines.hpp.
-  void add(const std::string& line);
+  /// A complete line of audit_lines.hpp. Returns false if it is dropped.
+  bool add(const std::string& line);
+  /// The same for a line that only an operator can cause. It is kept even above the limit.
+  void add_always(const std::string& line);
+  /// The same for a refusal. It is dropped above the rate for all refusals.
+  void add_refusal(const std::string& line);
   /// Replaces another file once all lines so far are written, so that it never knows more than the log.
   void save_after_lines(std::string path, std::string content);
   /// Counts a line that is left out.

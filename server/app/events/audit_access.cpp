@@ -63,7 +63,7 @@ void AccessAudit::note_tokens(const api::Tokens* tokens) {
   const bool knows_earlier = tokens_.has_value();
   TokensByKey earlier = std::exchange(tokens_, present).value_or(TokensByKey());
   const auto add = [&](std::string_view action, const AuditedToken& token, const AuditedToken* before = nullptr) {
-    audit_.add(token_line(action, token, before, at_start, own_node_, Clock::wall_ms()));
+    audit_.add_always(token_line(action, token, before, at_start, own_node_, Clock::wall_ms()));
   };
   for (const auto& [key, token] : present) {
     const auto before = earlier.extract(key);
@@ -77,14 +77,19 @@ void AccessAudit::note_tokens(const api::Tokens* tokens) {
 }
 
 void AccessAudit::note_link(const net::PeerInfo& peer) {
-  const std::string node = model::node_name(peer.origin.node);
-  if (std::ranges::count(nodes_, node) > 0) return;
-  nodes_.push_back(node);
+  const std::string key = model::node_name(peer.origin.node) + " " + peer.client + " " + peer.address;
+  if (std::ranges::count(nodes_, key) > 0) return;
+  if (!audit_.add(peer_line("linked", peer, own_node_, Clock::wall_ms()))) return;
+  nodes_.push_back(key);
   if (nodes_.size() > nodes_max) nodes_.pop_front();
-  audit_.add(peer_line(
-      {.node = node, .address = peer.client, .serves_at = peer.address, .version = peer.version, .dialed = peer.dialed},
-      own_node_, Clock::wall_ms()));
   save();
+}
+
+void AccessAudit::note_barred(const net::PeerInfo& peer) {
+  if (barred_.allow(peer.client, barred_per_minute, std::chrono::minutes(1), Clock::monotonic()))
+    audit_.add_refusal(peer_line("refused", peer, own_node_, Clock::wall_ms()));
+  else
+    audit_.drop_line();
 }
 
 }  // namespace muster::app

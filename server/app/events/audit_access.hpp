@@ -20,6 +20,7 @@ class AccessAudit {
  public:
   /// A node without a data directory has a new id at each start. So only the latest ones are remembered.
   static constexpr std::size_t nodes_max = 1'000;
+  static constexpr unsigned barred_per_minute = 60;  ///< for each address
 
   /// `audit` must outlive this object. `data_directory` may be empty. May block on the disk.
   AccessAudit(Audit& audit, const std::string& data_directory, std::uint64_t own_node);
@@ -27,6 +28,8 @@ class AccessAudit {
   /// Call it at the start, and after each change. `tokens` is null if the node has no tokens file.
   void note_tokens(const api::Tokens* tokens);
   void note_link(const net::PeerInfo& peer);
+  /// cluster.allow has refused this node.
+  void note_barred(const net::PeerInfo& peer);
 
  private:
   using TokensByKey = std::map<std::string, AuditedToken>;  ///< by a hash of Identity::proof
@@ -38,7 +41,8 @@ class AccessAudit {
   const std::string path_;  ///< empty without a data directory
   const std::uint64_t own_node_;
   std::optional<TokensByKey> tokens_;  ///< none while the earlier tokens are unknown
-  std::deque<std::string> nodes_;      ///< the oldest first
+  std::deque<std::string> nodes_;      ///< each id with its addresses, the oldest first
+  api::RateLimiter barred_;
   bool is_starting_ = true;
 };
 

@@ -194,10 +194,10 @@ std::string token_line(std::string_view action, const AuditedToken& token, const
   });
 }
 
-std::string peer_line(const AuditedPeer& peer, std::uint64_t node, core::WallMs at_ms) {
+std::string peer_line(std::string_view action, const net::PeerInfo& peer, std::uint64_t node, core::WallMs at_ms) {
   return audit_line("peer", node, at_ms, [&](v1::JsonWriter& out) {
-    out.text("action", "linked").text("peer", peer.node).text("address", peer.address);
-    out.text("serves_at", peer.serves_at).text("version", peer.version).boolean("dialed", peer.dialed);
+    out.text("action", action).text("peer", model::node_name(peer.origin.node)).text("address", peer.client);
+    out.text("serves_at", peer.address).text("version", peer.version).boolean("dialed", peer.dialed);
   });
 }
 

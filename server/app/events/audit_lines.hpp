@@ -7,6 +7,7 @@
 #include "server/api/access/access.hpp"
 #include "server/core/values/change.hpp"
 #include "server/core/values/command.hpp"
+#include "server/net/peers/peers.hpp"
 
 // The lines of the audit log: one JSON object each. docs/security.md describes the fields.
 namespace muster::app {
@@ -41,14 +42,7 @@ struct AuditedToken {
 std::string token_line(std::string_view action, const AuditedToken& token, const AuditedToken* before, bool at_start,
                        std::uint64_t node, core::WallMs at_ms);
 
-struct AuditedPeer {
-  std::string node;
-  std::string address;    ///< as this node sees it
-  std::string serves_at;  ///< as that node reports it
-  std::string version;
-  bool dialed = false;  ///< by this node
-};
-std::string peer_line(const AuditedPeer& peer, std::uint64_t node, core::WallMs at_ms);
+std::string peer_line(std::string_view action, const net::PeerInfo& peer, std::uint64_t node, core::WallMs at_ms);
 
 /// Reports how many lines were dropped.
 std::string gap_line(std::uint64_t lines, std::uint64_t node, core::WallMs at_ms);

@@ -18,10 +18,10 @@ peer::Nonce random_nonce() {
 
 std::optional<LinkRefusal> Admission::check_network(const core::Caller& other) const {
   if (networks_.empty() || (!other.behind_proxy && model::is_within(other.address, networks_))) return std::nullopt;
-  return LinkRefusal{RefusalCause::network,
-                     other.behind_proxy ? "cluster.allow needs the address behind the proxy " + other.address +
-                                              "; see http.trusted_proxies"
-                                        : other.address + " is not in cluster.allow of the node at the other end"};
+  return LinkRefusal{RefusalCause::network, other.behind_proxy
+                                                ? "cluster.allow needs the address behind the proxy " + other.address +
+                                                      "; see http.trusted_proxies"
+                                                : other.address + " is not in cluster.allow of the refusing node"};
 }
 
 void Admission::prepare_call(peer::Hello& hello) const {

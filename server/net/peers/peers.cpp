@@ -317,6 +317,9 @@ void Peers::Impl::link_ended(PeerLink& link, const PeerLink::Ending& ending) {
     if (ending.end_cause == EndCause::shutting_down) book_.node_left(origin.node, clock_.now());
     owner_.peer_down(origin, ending.end_cause, ending.reason);
   }
+  if (ending.cause == RefusalCause::network)
+    owner_.peer_barred(
+        {origin, link.address(), link.other().version, {}, link.remote(), link.dialed(), {}, {}, out.client.address});
   if (refusals_.note(link, ending, clock_.now())) owner_.peer_refused(link.remote(), ending.reason);
   finish_draining_if_empty();
 }

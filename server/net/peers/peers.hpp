@@ -72,6 +72,8 @@ class Peers final : public Upgrades {
     /// level debug: any stranger can cause it, and a wrong setting causes it at every attempt. `remote` is an IP
     /// address, with the port if this node dialed.
     virtual void peer_refused(const std::string& remote, const std::string& reason) = 0;
+    /// This node has refused another for its address: see set_networks(). What that node says of itself is unproven.
+    virtual void peer_barred(const PeerInfo&) {}
 
    protected:
     ~Owner() = default;

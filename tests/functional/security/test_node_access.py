@@ -78,7 +78,7 @@ class Networks(NodesTest):
         called = self.node('cluster.allow = ["192.0.2.0/24", "::/0"]\n')
         caller = self.node(peers=(called.address,))
         for node in (called, caller):
-            self.refuses(node, "127.0.0.1 is not in cluster.allow")
+            self.refuses(node, "127.0.0.1 is not in cluster.allow of the refusing node")
         self.assertRegex(called.get("/metrics").text, r'muster_peer_refusals_total\{cause="network"\} [1-9]')
         self.reload(called, 'cluster.allow = ["127.0.0.0/24"]\n')
         soon(lambda: called.linked_to(1))
@@ -164,6 +164,23 @@ class AuditLog(NodesTest):
         node.restart()
         expect(("found", "admin", True), ("found", "late", True))
 
+    def test_the_line_of_a_token_survives_a_full_queue(self) -> None:
+        credentials = Credentials(self.folder)
+        config = self.config + "memory.limit_bytes = 134217728\nrate_limits.writes_per_second = 0\n"
+        node = self.enterContext(cluster.Node(cluster.free_port(), config=config, credentials=credentials))
+        soon(lambda: self.assertTrue(self.lines("token")))
+        self.file.unlink()
+        self.file.mkdir()
+        with node.connect() as connection:
+            while "muster_audit_dropped_total 0\n" in node.get("/metrics").text:
+                for port in range(1, 500):
+                    connection.exchange("PUT", f"/v1/services/{'s' * 200}/instances/{'i' * 200}", {}, {"port": port})
+        credentials.token("late", "read")
+        node.wait_for_log("read the tokens file.* tokens=2")
+        self.file.rmdir()
+        soon(lambda: self.assertEqual([line["identity"] for line in self.lines("token")], ["late"]))
+        self.assertTrue(self.lines("gap"))
+
     def test_a_node_has_a_line_only_for_its_first_link(self) -> None:
         own = self.node(self.config)
         other = self.node(peers=(own.address,))
@@ -177,6 +194,24 @@ class AuditLog(NodesTest):
         self.assertEqual((line["action"], line["peer"], line["address"], line["serves_at"], line["dialed"]),
                          ("linked", other.wait_for_log(r"starting .* node=(\w+)")[1], "127.0.0.1",
                           other.address, False))
+
+    def test_a_known_node_at_another_address_has_a_line(self) -> None:
+        own = self.node(self.config)
+        other = self.node(peers=(own.address,))
+        soon(lambda: own.linked_to(1))
+        other.stop()
+        moved = cluster.Node(cluster.free_port(), peers=(own.address,), config=SECRET)
+        moved.data_dir = other.data_dir
+        self.enterContext(moved)
+        soon(lambda: self.assertEqual([line["serves_at"] for line in self.lines("peer")],
+                                      [other.address, moved.address]))
+        self.assertEqual(len({line["peer"] for line in self.lines("peer")}), 1)
+
+    def test_a_node_that_is_refused_for_its_network_has_a_line(self) -> None:
+        own = self.node(self.config + 'cluster.allow = ["192.0.2.1"]\n')
+        self.node(peers=(own.address,))
+        soon(lambda: self.assertEqual({(line["action"], line["address"]) for line in self.lines("peer")},
+                                      {("refused", "127.0.0.1")}))
 
 
 if __name__ == "__main__":
