@@ -6,7 +6,7 @@
 #include "server/api/common/registry.hpp"
 
 // Decides for all APIs what a node may claim about its lists. Most clients cannot be warned that a list may be
-// incomplete, so their API fails the read instead. docs/explanations/starting.md has the result for each.
+// incomplete, so their API fails the read instead. server/app/README.md has the result for each.
 namespace muster::api {
 
 /// What a response would tell its caller. Each needs more certainty than the one before.

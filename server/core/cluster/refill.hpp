@@ -14,7 +14,7 @@ namespace muster::core {
 
 using peer::RefillPhase;
 
-/// Whether the lists have every instance that runs. docs/explanations/starting.md says what each API makes of it.
+/// Whether the lists have every instance that runs. server/app/README.md says what each API makes of it.
 enum class Completeness : std::uint8_t {
   complete,
   unproven,   ///< the cluster has just started empty, and may be new
