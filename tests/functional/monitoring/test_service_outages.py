@@ -82,6 +82,7 @@ class OneNode(unittest.TestCase):
             since = row(self.node)["outage"]["since"]
             self.node.stop()
             self.node.restart()
+            soon(lambda: self.assertIn('"evidence":"service_short"', self.node.get(path("shop", "a")).text))
             soon(lambda: self.assertEqual(row(self.node).get("outage", {}).get("since"), since))
             hanging.clear()
             soon(lambda: self.assertEqual(story(self.node), ["outage_began no_response", "outage_ended"]))
