@@ -176,24 +176,25 @@ int show_history(const Arguments& arguments) {
 }  // namespace history
 
 Command history_command() {
-  return {.name = "history",
-          .summary = "Tell what has happened in the last day",
-          .description =
-              "Sums up the events on one screen, in local time. Problems come first, such as outages, failovers, "
-              "crash loops, lost nodes and drains without an end. Deployments and other routine follow. Where the node "
-              "was away, "
-              "the events of another node fill the gap. `muster events` has the single events.",
-          .parameters = {{.name = "SERVICE", .help = "Only this service"},
-                         {.name = "--since",
-                          .value = "TIME",
-                          .help = "The start, as an age (7d) or a time (03:15); 24h before the end by default"},
-                         {.name = "--until", .value = "TIME", .help = "The end, as an age (2h) or a time (04:00)"},
-                         {.name = "--problems", .help = "Only problems, and all of them"},
-                         {.name = "--all", .help = "Fold nothing: one line for each episode, the oldest first"},
-                         {.name = "--with-reserves", .help = "Also what has happened to the instances that are reserves"}},
-          .examples = {"muster history", "muster history orders --since 7d",
-                       "muster history --problems --since 22:00 --until 06:00"},
-          .run = history::show_history};
+  return {
+      .name = "history",
+      .summary = "Tell what has happened in the last day",
+      .description =
+          "Sums up the events on one screen, in local time. Problems come first, such as outages, failovers, "
+          "crash loops, lost nodes and drains without an end. Deployments and other routine follow. Where the node "
+          "was away, "
+          "the events of another node fill the gap. `muster events` has the single events.",
+      .parameters = {{.name = "SERVICE", .help = "Only this service"},
+                     {.name = "--since",
+                      .value = "TIME",
+                      .help = "The start, as an age (7d) or a time (03:15); 24h before the end by default"},
+                     {.name = "--until", .value = "TIME", .help = "The end, as an age (2h) or a time (04:00)"},
+                     {.name = "--problems", .help = "Only problems, and all of them"},
+                     {.name = "--all", .help = "Fold nothing: one line for each episode, the oldest first"},
+                     {.name = "--with-reserves", .help = "Also what has happened to the instances that are reserves"}},
+      .examples = {"muster history", "muster history orders --since 7d",
+                   "muster history --problems --since 22:00 --until 06:00"},
+      .run = history::show_history};
 }
 
 }  // namespace muster::cli
