@@ -43,7 +43,7 @@ ROWS = (("start", "CPU time to start", seconds, "s", False),
         ("full", "memory with {size:,} instances", megabytes, "MB", True),
         ("alive", "CPU time to keep them registered for a minute", seconds, "s", True),
         ("gone", "`kill -9` of an instance until it is no longer listed as UP, mean", seconds, "s", True),
-        ("power", "a host that loses its power is gone from the list, mean", seconds, "s", True))
+        ("power", "time to notice a dead host, mean", seconds, "s", True))
 
 
 def measure(trials, quick, say):
