@@ -41,7 +41,7 @@ def megabytes(value):
 ROWS = (("start", "CPU time to start", seconds, "s", False),
         ("idle", "memory, idle", megabytes, "MB", False),
         ("full", "memory with {size:,} instances", megabytes, "MB", True),
-        ("alive", "CPU time to keep them registered for a minute", seconds, "s", True),
+        ("alive", "CPU time to keep {size:,} instances registered for a minute", seconds, "s", True),
         ("gone", "`kill -9` of an instance until it is no longer listed as UP, mean", seconds, "s", True),
         ("power", "time to notice a dead host, mean", seconds, "s", True))
 
