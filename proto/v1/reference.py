@@ -19,15 +19,15 @@ WIDTH = 116
 GENERATED = "`proto/v1/reference.py` generates this page from [the OpenAPI document](../../proto/v1/openapi.json)."
 OPERATIONS_HEAD = f"""# Operations of the native API
 
-[The native API](native-api.md) explains the conventions and the [errors](native-api.md#errors), and
-[Schemas]({SCHEMAS_PAGE}) every field. [Roles](roles.md) apply on a node with tokens, where you add
-`-H "Authorization: Bearer $TOKEN"` to the examples.
+[The native API](native-api.md) explains the conventions and the [errors](native-api.md#errors).
+[Schemas]({SCHEMAS_PAGE}) describes every field. If your node requires tokens, add
+`-H "Authorization: Bearer $TOKEN"` to the examples, and use a token with the operation's [role](roles.md).
 
 {GENERATED}"""
 SCHEMAS_HEAD = f"""# Schemas of the native API
 
-These are the bodies of the [operations](native-api-operations.md). A field in bold is required in a request, or always
-present in a response, wherever the object around it is.
+This page describes the request and response bodies of the [operations](native-api-operations.md). A field in bold is
+required in a request, and always present in a response. A nested field in bold is absent if its parent object is.
 
 {GENERATED}"""
 # Nearly every operation can get these, so they would only bury its own errors.
@@ -211,7 +211,7 @@ def schemas_page() -> Iterator[str]:
         if other := RESEMBLES.get(name):
             known = list(fields(DOCUMENT["components"]["schemas"][other]))
             names = ", ".join(row[0] for row in rows if row in known)
-            yield f"These fields are as in [{other}](#{other.lower()}): {names}."
+            yield f"These fields have the same meaning as in [{other}](#{other.lower()}): {names}."
             rows = [row for row in rows if row not in known]
         if rows:
             yield table(["field", "type", "meaning"], rows)
