@@ -120,8 +120,9 @@ def compact(value: Any, indent: str = "") -> str:
 
 
 def body_of(message: Json) -> str:
-    return " or ".join(type_of(content.get("schema", {})) if kind.endswith("json") else f"`{kind}`"
-                       for kind, content in message.get("content", {}).items())
+    types = (type_of(content.get("schema", {})) if kind.endswith("json") else f"`{kind}`"
+             for kind, content in message.get("content", {}).items())
+    return " or ".join(dict.fromkeys(types))
 
 
 def response_examples(operation: Json) -> list[Any]:
