@@ -17,8 +17,7 @@ void print_json(const Document& document);
 /// Only for the program's own text, which is not escaped.
 void print_own(std::string_view text);
 void flush_output();
-/// Whether standard output is a terminal. Scripts read tables from pipes, so there the cells keep the values of the
-/// API.
+/// Whether standard output is a terminal. Scripts read tables from pipes, so there they keep their columns and UTC.
 bool is_for_people();
 /// For commands that may print nothing for hours.
 void end_if_output_is_closed();

@@ -160,8 +160,10 @@ std::string event_words(const Document& event) {
   if (cause.is("check_failing")) return "check times out";
   if (cause.is("check_passing")) return "check passes again";
   if (cause.is("undrained")) return "drain ended";
+  if (cause.is("outage_began") && event["began_at"]) return "outage goes on";
   if (cause.is("failover_began")) return "failover";
   if (cause.is("failover_ended") && event["finding"].is("reserve_lost")) return "reserve lost";
+  if (cause.is("failover_ended") && event["finding"].is("no_own")) return "first own instance";
   if (cause.is("failover_ended")) return "failback";
   if (cause.is("node_left")) return "node shut down";
   if (cause.is("conflict")) return "id in conflict";
@@ -209,7 +211,11 @@ std::string details_of(const Document& event) {
   if (event["absent_id"]) parts.emplace_back("while it was not registered");
   parts.push_back(event["reason"].text());
   if (event["served_by"]) parts.push_back("the reserve " + event["served_by"].text() + " gets calls");
-  if (event["began_at"]) parts.push_back("began at " + event_time_text(event["began_at"]));
+  if (event["began_at"]) {
+    const bool is_of_outage = is_one_of(event["cause"].text(), {"outage_began", "outage_ended"});
+    parts.push_back((is_of_outage ? "the outage began at " : "the failover began at ") +
+                    event_time_text(event["began_at"]));
+  }
   if (event["away_since"]) parts.push_back("away since " + event_time_text(event["away_since"]));
   if (event["until"]) parts.push_back("until " + event_time_text(event["until"]));
   std::string details = joined(parts, "; ");

@@ -1,29 +1,28 @@
 #include "client/cli/service_rows.hpp"
 
 #include <algorithm>
+#include <array>
 
-#include "client/cli/output.hpp"
+#include "client/cli/outage_causes.hpp"
 #include "client/cli/times.hpp"
 #include "client/cli/wording.hpp"
 
 namespace muster::cli {
 namespace {
 
-/// Continues "because".
-std::string why_on_reserve(const Document& service) {
-  const Document cause = service["outage"]["cause"];
-  if (!cause) {
-    return service["own"] && service["own"]["instances"].number() == 0 ? "it has no own instance here"
-                                                                       : "too few of its own instances work";
+/// What the reserve does, and why. The row of a node of 0.6.0 tells neither who serves nor why.
+std::string reserve_clause(const Document& service) {
+  if (!service["own"]) return "its reserve gets calls";
+  const Document served_by = service["failover"]["served_by"];
+  const std::string reserve = served_by ? "its reserve (" + served_by.text() + ")" : "its reserve";
+  if (const Document outage = service["outage"]) {
+    const auto* const words = words_of_outage_cause(outage["cause"].text());
+    return reserve + " serves its callers, because " +
+           (words != nullptr ? "its own instances " + std::string(words->present) : "none of its own instances works");
   }
-  if (cause.is("failed")) return "its own instances have failed";
-  if (cause.is("evicted")) return "its own instances were evicted";
-  if (cause.is("no_response")) return "its own instances are not responding";
-  if (cause.is("preserved")) return "its own instances have stopped renewing";
-  if (cause.is("reported_down")) return "its own instances report DOWN";
-  if (cause.is("drained")) return "its own instances are drained or out of service";
-  if (cause.is("deregistered")) return "its own instances were deregistered";
-  return cause.is("starting") ? "its own instances are starting" : "none of its own instances works";
+  if (service["own"]["instances"].number() == 0)
+    return reserve + " serves its callers, because it has no own instance here";
+  return reserve + " is in use, because too few of its own instances can take calls";
 }
 
 /// `since 02:14:07 (3m ago)`.
@@ -54,12 +53,15 @@ Document read_service_row(Session& session, const std::string& name) {
 std::string state_of_service(const Document& service) {
   if (service["state"]) return in_words(service["state"]);
   const bool is_of_earlier_node = service["reserves"] && !service["own"];
-  if (is_of_earlier_node && service["reserves"]["in_use"].number() > 0) return "on reserve";
+  if (is_of_earlier_node && service["reserves"]["in_use"].number() > 0 && !service["health"].is("down"))
+    return "on reserve";
   return service["health"].text();
 }
 
-std::string health_cell(const Document& service) {
-  return is_for_people() ? state_of_service(service) : service["health"].text();
+std::size_t rank_of_state(const Document& service) {
+  constexpr std::array<std::string_view, 9> worst_first{
+      "down", "gone", "not responding", "failed over", "degraded", "on reserve", "reduced", "ok", "ended"};
+  return static_cast<std::size_t>(std::ranges::find(worst_first, state_of_service(service)) - worst_first.begin());
 }
 
 bool is_out(const Document& service) {
@@ -73,9 +75,7 @@ std::string state_text(const Document& service) {
   const std::string head =
       joined({state, since_text((service["outage"] ? service["outage"] : failover)["since"])}, " ");
   if (service["state"].is("not_responding")) return head;
-  const std::string reserve =
-      failover["served_by"] ? "its reserve (" + failover["served_by"].text() + ")" : "its reserve";
-  return head + ": " + reserve + " serves its callers, because " + why_on_reserve(service);
+  return head + ": " + reserve_clause(service);
 }
 
 }  // namespace muster::cli

@@ -17,8 +17,8 @@ Document read_service_row(Session& session, const std::string& name);
 /// `failed over`, `not responding`, `on reserve`, or else the service's health.
 std::string state_of_service(const Document& service);
 
-/// The cell HEALTH of a table. People get the state. A pipe gets the health, as scripts expect.
-std::string health_cell(const Document& service);
+/// Lower for a worse state.
+std::size_t rank_of_state(const Document& service);
 
 /// Whether none of its own instances works.
 bool is_out(const Document& service);

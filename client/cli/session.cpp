@@ -39,9 +39,11 @@ Document Session::read(const Result<Admin::Response>& result) {
   return Document::parse(result->body);
 }
 
-Result<Admin::Response> Session::ask_events(const Admin::Query& query, bool with_optional, const std::string& node) {
+Result<Admin::Response> Session::ask_events(const Admin::Query& query, bool with_opt_in_events,
+                                            const std::string& node) {
   Admin::Query wider = query;
-  if (with_optional) wider.insert(wider.end(), {{"absent", "true"}, {"outages", "true"}});  // the newest comes last
+  if (with_opt_in_events)
+    wider.insert(wider.end(), {{"absent", "true"}, {"outages", "true"}});  // the newest comes last
   for (;; wider.pop_back()) {
     auto response = admin_.request({.path = "/v1/events", .query = wider, .node = node});
     if (response || wider.size() == query.size() || !is_of_earlier_release(response.error())) return response;

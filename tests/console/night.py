@@ -281,7 +281,7 @@ class Night:
         first_screen = " ".join(tab.run(FIRST_SCREEN % ".story li").split())
         assert all(re.search(outage, first_screen) for outage in outages), first_screen
         assert tab.text("h1") == "db is not responding", tab.text("h1")
-        assert "Affects orders, payments" in problems, problems
+        assert "Called by orders, payments" in problems, problems
         assert not tab.errors(), tab.errors()
 
     def check_history(self, node: Node, tab: Tab) -> None:

@@ -26,7 +26,7 @@ class Calls(unittest.TestCase):
                                  ("", ("db", "orders")), (quote(MARKUP), ("orders",)), (jobs, ("orders",))):
             self.enterContext(Watcher(node.port, *services, headers={"Muster-Caller": caller}))
         tab = Tab(self.enterContext(Chromium()), f"http://127.0.0.1:{node.port}/")
-        tab.sees("Affects orders, payments; perhaps mail (a guess by address).",
+        tab.sees("Called by orders, payments; perhaps mail (a guess by address).",
                  "Likely mistake: no service is called catalgo", "It is watched by orders. Did you mean catalog?")
         register(node, "payments", "spare", metadata={"muster-reserve": "true"})
         for number in (1, 2):

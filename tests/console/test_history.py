@@ -107,9 +107,10 @@ class History(unittest.TestCase):
         register(self.node, "pay", "spare", metadata={"muster-reserve": "true"})
         for service in ("pay", "mail"):
             register(self.node, service, f"{service}-1", status="DOWN")
-        tab.go("#/", "Failover pay until now", "the reserve spare has served its callers", "Outage mail until now",
+        tab.go("#/", "Failover pay · ongoing", "the reserve spare has served its callers", "Outage mail · ongoing",
                "because its instances reported DOWN; nobody has served its callers")
         register(self.node, "pay", "pay-1")
+        tab.sees("Outages and failovers", "Routine", absent=["until"], within=".story")
         tab.sees("Failback pay", "the reserve spare served its callers", within=".story")
         tab.go("#/services/pay", "Failback pay")
         tab.sees("pay-1", within=".tracks", absent=["spare"])
@@ -140,7 +141,8 @@ class History(unittest.TestCase):
         register(node, "cache", "c1", 2, metadata={"version": "7.2", "consul-tags": '["primary"]'})
         tab.open(f"{url(node)}/ui/")
         tab.sees("MusterChecksTimeOut", "MusterServiceMostlySilent", "MusterServiceDown", "has lost 1 instance",
-                 "Callers still get it. Too few other instances work, so that lasts until", "cache 7.2 primary",
+                 "Its check times out. Callers still get it. Because too few other instances work, it stays UP until",
+                 "cache 7.2 primary",
                  "4 services with 5 instances", "2 Up 0 Late 1 Not responding 0 Preserved 2 Down",
                  absent=["muster why"])
         tab.sees("orders is not responding")

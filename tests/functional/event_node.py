@@ -21,7 +21,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         elif target.path == "/v1/events":
             document = self.server.page(query)
         else:
-            document = {"address": self.server.name, "nodes": self.server.peers}
+            document = {"address": self.server.name, "nodes": self.server.peers, "expected": self.server.expected}
         body = json.dumps(document).encode()
         self.send_response_only(status)
         for name, value in (("Content-Type", "application/json"), ("Content-Length", len(body)),
@@ -41,6 +41,7 @@ class EventNode(http.server.ThreadingHTTPServer):
         self.kept_since = kept_since or at(0)
         self.in_file = self.failures = self.searched_max = 0
         self.page_max = 1000
+        self.expected = 2  # other nodes
         self.is_of_0_6 = False
         self.url = f"http://127.0.0.1:{self.server_port}"
 

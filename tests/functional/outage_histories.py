@@ -1,5 +1,5 @@
 """Outages and failovers of services, with the summaries that `muster history` and the console must make of them."""
-from histories import REFUSED, at, blips, comes, event, gap, leaves
+from histories import REFUSED, at, blips, comes, crashes, event, gap, leaves
 
 Event = dict[str, object]
 NOBODY = "nobody served its callers"
@@ -11,6 +11,10 @@ def began(second: float, finding: str = "failed", service: str = "s", served_by:
     """Of a failover if `served_by` is given, and otherwise of an outage."""
     return {"at": at(second), "kind": "service", "name": service, "finding": finding,
             **({"cause": "failover_began", "served_by": served_by} if served_by else {"cause": "outage_began"})}
+
+
+def repeated(second: float, since: float, finding: str = "failed", served_by: str = "") -> Event:
+    return {**began(second, finding, served_by=served_by), "began_at": at(since)}
 
 
 def ended(second: float, since: float | None, finding: str = "", service: str = "s", what: str = "outage") -> Event:
@@ -75,11 +79,12 @@ SUMMARIES = {
          FAILBACK]),
     "a partial failover is no outage": (
         on_reserve(0, 300), [],
-        ["! failover s: it was on the reserve west for 5m, because too few of its own instances worked", FAILBACK]),
+        ["! failover s: it was on the reserve west for 5m, because too few of its own instances could take calls",
+         FAILBACK]),
     "a partial failover around an outage": (
         in_order(*on_reserve(0, 50), *outage(10, 30)), [],
         [(f"! failover s: it was out for 20s, because its own instances failed; {WEST}; it was also on the reserve "
-          "west for 30s, while too few of its own instances worked"), FAILBACK]),
+          "west for 30s, while too few of its own instances could take calls"), FAILBACK]),
     "a failover that lasts": (
         [began(0), began(0, served_by="west")], [],
         [("! failover s: it has been out for 12h, because its own instances failed; the reserve west has served its "
@@ -110,8 +115,52 @@ SUMMARIES = {
         [("failover s: it was on the reserve west for 10m, because its own instances were deregistered; no instance "
           "returned, and it was retired")]),
     "the first own instance of a service is no end of a failover": (
-        [ended(0, None, "no_own", what="failover")], [],
-        ["failback s: its own instances have taken over from a reserve"]),
+        [ended(0, None, "no_own", what="failover")], [], []),
+    **{f"a return after a retirement is a failback, also {when}": (
+        [began(0), began(0, served_by="west"), ended(600, 0, "retired"), repeated(700, 0, "no_own", "west"), end], [],
+        [(f"! failover s: it was out for 10m, because its own instances failed; {WEST}; no instance returned, and it "
+          "was retired"), FAILBACK])
+       for when, end in (("hours later", ended(9000, 0, what="failover")),
+                         ("at a node that has forgotten the failover", ended(900, None, "no_own", what="failover")))},
+    "an outage that changes its cause is one outage": (
+        [began(0, "drained"), repeated(20, 0, "no_response"), ended(50, 0)], [],
+        [("! outage s: it was out for 50s, because its instances were drained or out of service, and later did not "
+          f"respond; callers still got the silent instances for 30s; {NOBODY} for 20s")]),
+    "a failure after a drain is no planned end": (
+        [began(0, "drained"), repeated(20, 0), ended(50, 0, "retired")], [],
+        [("! outage s: it was out for 50s, because its instances were drained or out of service, and later failed; "
+          f"{NOBODY}; no instance returned, and it was retired")]),
+    "each reserve that has served is named once": (
+        in_order(*failover(0, 50), repeated(10, 0, served_by="east, west"), repeated(20, 0, served_by="east")), [],
+        [("! failover s: it was out for 50s, because its own instances failed; the reserves west, east served its "
+          "callers"), "failback s: its own instances have taken over from the reserves west, east"]),
+    "an outage that the node has learned from its peers has its true beginning": (
+        [repeated(10, -590), ended(610, -590)], [],
+        [f"! outage s: it was out for 20m, because its instances failed; {NOBODY}"]),
+    "but the node cannot say that nobody served the callers before it knew of the failover": (
+        in_order(repeated(10, -590), *on_reserve(10, 610, "failed"), ended(610, -590)), [],
+        [f"! failover s: it was out for 20m, because its own instances failed; {WEST} for 10m", FAILBACK]),
+    "ends that come only after a rollback and a new upgrade do not hide the recovery": (
+        [began(0), began(0, served_by="west"), comes(50, "a"), ended(9002, 0), ended(9002, 0, what="failover")],
+        [gap(20, 22, "stopped"), gap(9000, 9002, "stopped")],
+        [f"! failover s: it was out for 50s, because its own instances failed; {WEST}", FAILBACK, "registered s: a"]),
+    "nor does a repeated beginning": (
+        [began(0, "drained"), comes(50, "a"), repeated(9002, 0), ended(9012, 0)],
+        [gap(20, 22, "stopped"), gap(9000, 9002, "stopped")],
+        [f"! outage s: it was out for 10s, because its instances failed; {NOBODY}",
+         f"! outage s: it was out for 50s, because its instances were drained or out of service; {NOBODY}",
+         "registered s: a"]),
+    "nor do nodes that disagree about the beginning": (
+        [*outage(0, 30), repeated(100, 0), ended(120, 0)], [],
+        [f"! outage s: it was out 2 times, for 50s in all, because its instances failed; {NOBODY}"]),
+    "nor does a peer that has missed the recovery": (
+        [comes(50, "a"), crashes(100, "a"), repeated(100, 0), ended(120, 0)], [],
+        [f"! outage s: it was out for 20s, because its instances failed; {NOBODY}",
+         f"! crashed s: a: {REFUSED}; no recovery is recorded", "registered s: a"]),
+    "a failover goes on as a partial one after a restart of the node": (
+        in_order(*outage(0, 30), *on_reserve(0, 50, "failed"), comes(30, "a")), [gap(10, 12, "stopped")],
+        [(f"! failover s: it was out for 30s, because its own instances failed; {WEST}; it was also on the reserve "
+          "west for 20s, while too few of its own instances could take calls"), "registered s: a", FAILBACK]),
     "many services that are out together are named, the longest first": (
         in_order(*(one for number in range(22) for one in outage(0, 50 - number, service=f"s{number}")),
                  *outage(55, 58, service="s0"), *outage(0, 9, "no_response", service="db")), [],

@@ -30,7 +30,7 @@ std::vector<DrainFate> fates_of_drains(const ServiceEvents& service, const std::
       } else if (is_end) {
         // Another drain goes on, or the instance is out of service by itself. So only its author's last one has ended.
         const auto own = std::find_if(drain.rbegin(), drain.rend(), [&](const InstanceEvent* one) {
-          return one->cause == Cause::drained && one->origin == event->origin;
+          return one->cause == Cause::drained && one->author_or_kind == event->author_or_kind;
         });
         if (own == drain.rend()) continue;
         fates[service.place_of(*own)] = fates[service.place_of(event)] = fate;
@@ -59,7 +59,7 @@ void add_decisions(ServiceEvents& service, const std::vector<bool>& is_deployed)
   if (decisions.empty()) return;
   const std::vector<DrainFate> fates = fates_of_drains(service, is_deployed);
   const auto kind_of = [&](const InstanceEvent& one) -> std::string_view {
-    if (one.is_unexplained) return service.texts.view(one.origin);
+    if (one.is_unexplained) return service.texts.view(one.author_or_kind);
     return one.cause == Cause::drained ? "drained" : "drain ended";
   };
   const auto key_of = [&](const InstanceEvent& one) {

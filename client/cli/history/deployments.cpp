@@ -225,23 +225,23 @@ void name_deployments_of_loops(ServiceEvents& service, const std::vector<Loop>& 
   for (const auto& [place, is_crashing] : loops) {
     Episode& loop = service.episodes[place];
     Episode* const deployment = deployment_before(deployments, loop);
-    const Debut origin =
+    const Debut rollout =
         deployment != nullptr ? Debut{deployment->from, deployment->previous_version} : debuts[loop.version];
     const bool is_recent =
-        deployment != nullptr || (origin.previous != Text::none && loop.from - origin.from <= flap_pause);
+        deployment != nullptr || (rollout.previous != Text::none && loop.from - rollout.from <= flap_pause);
     // A deployment did not bring what was there before it.
-    if (is_recent && !was_looping.contains(origin.from)) was_looping[origin.from] = had_loop_at(origin.from);
+    if (is_recent && !was_looping.contains(rollout.from)) was_looping[rollout.from] = had_loop_at(rollout.from);
     const std::string version = service.texts[loop.version];
-    if (!is_recent || was_looping[origin.from]) {
+    if (!is_recent || was_looping[rollout.from]) {
       if (!version.empty()) loop.text = "version " + version + "; " + loop.text;
       continue;
     }
     const std::string since = is_crashing ? "crashing since" : "failing since";
     std::string change = joined({since, version.empty() ? "a deployment" : "the deployment of", version}, " ");
-    if (origin.previous != Text::none && !version.empty())
-      change = joined({service.texts[origin.previous], "\u2192", version + ";", since, "that deployment"}, " ");
+    if (rollout.previous != Text::none && !version.empty())
+      change = joined({service.texts[rollout.previous], "\u2192", version + ";", since, "that deployment"}, " ");
     loop.text = joined({change, loop.text}, ": ");
-    loop.previous_version = origin.previous;
+    loop.previous_version = rollout.previous;
     loop.is_broken = true;
     if (deployment == nullptr || deployment->is_broken) continue;
     deployment->text += is_crashing ? "; repeated crashes followed" : "; repeated failures followed";

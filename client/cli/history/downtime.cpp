@@ -1,13 +1,13 @@
 #include "client/cli/history/downtime.hpp"
 
 #include <algorithm>
-#include <array>
 #include <functional>
 #include <map>
 #include <utility>
 
 #include "client/cli/duration.hpp"
 #include "client/cli/history/rules.hpp"
+#include "client/cli/outage_causes.hpp"
 
 namespace muster::cli::history {
 namespace {
@@ -15,38 +15,39 @@ namespace {
 /// A part of a downtime that is shorter than this is not mentioned beside a longer one.
 constexpr std::chrono::seconds mentioned_min{1};
 constexpr std::size_t services_named_max = 20;
+constexpr std::size_t causes_in_order_max = 3;
 
 std::string length_text(Downtime::Length length) {
   return length < mentioned_min ? "less than a second" : duration_text(length);
 }
 
 std::string reserve_text(const Downtime& one) {
-  return one.reserves.empty() ? "a reserve" : "the reserve " + served_by(one);
+  if (one.reserves.empty()) return "a reserve";
+  return (one.reserves.size() == 1 ? "the reserve " : "the reserves ") + served_by(one);
 }
 
 std::string state_text(const Downtime& one) {
   return one.outages > 0 ? "out" : "on " + reserve_text(one);
 }
 
-/// `whose` is `its` or `their`.
+/// The few causes of a single outage are told in their order. `whose` is `its` or `their`.
 std::string because_text(const Downtime& one, const std::string& whose) {
-  constexpr std::array<std::pair<std::string_view, std::string_view>, 9> predicates{{
-      {"failed", "failed"},
-      {"evicted", "were evicted"},
-      {"no_response", "did not respond"},
-      {"preserved", "sent no heartbeats"},
-      {"reported_down", "reported DOWN"},
-      {"drained", "were drained or out of service"},
-      {"deregistered", "were deregistered"},
-      {"starting", "were starting"},
-      {"too_few", "were too few"},
-  }};
+  const bool is_sequence = one.times() == 1 && one.causes.size() <= causes_in_order_max;
+  const auto has_cause = [&](std::string_view cause) { return std::ranges::count(one.causes, cause) > 0; };
+  std::vector<std::string> predicates;
+  if (is_sequence) {
+    for (const std::string_view cause : one.causes)
+      if (const auto* const words = words_of_outage_cause(cause)) predicates.emplace_back(words->past);
+  } else {
+    for (const OutageCauseWords& words : outage_causes)
+      if (has_cause(words.finding)) predicates.emplace_back(words.past);
+  }
   const std::string instances = whose + (one.failovers > 0 ? " own instances" : " instances");
-  if (one.causes.size() == 1 && one.causes.front() == "too_few") return ", because too few of " + instances + " worked";
-  std::vector<std::string> known;
-  for (const auto& [cause, predicate] : predicates)
-    if (std::ranges::find(one.causes, cause) != one.causes.end()) known.emplace_back(predicate);
-  return known.empty() ? ", for an unknown cause" : ", because " + instances + " " + joined(known, " or ");
+  std::vector<std::string> reasons;
+  if (!predicates.empty())
+    reasons.push_back(instances + " " + joined(predicates, is_sequence ? ", and later " : " or "));
+  if (has_cause("too_few")) reasons.push_back("too few of " + instances + " could take calls");
+  return reasons.empty() ? ", for an unknown cause" : ", because " + joined(reasons, ", or ");
 }
 
 /// Who served the callers during the outages. Lengths mean nothing if they are the sums of several services.
@@ -58,12 +59,13 @@ std::string callers_text(const Downtime& one, const std::string& whose, bool wit
     const std::string part = " for " + (with_lengths ? length_text(length) : "a time");
     parts.push_back(text + (one.out - length < mentioned_min ? end : part));
   };
-  const std::string served = (one.is_out ? " has served " : " served ") + whose + " callers";
+  const std::string served = " served " + whose + " callers";
+  const std::string has = one.is_out ? " has" : "";
   const bool gets_silent = one.is_out && !one.has_lost_silent && one.out - one.on_silent < mentioned_min;
-  add(one.on_reserve, reserve_text(one) + served, "");
+  add(one.on_reserve, reserve_text(one) + (one.is_out && one.reserves.size() > 1 ? " have" : has) + served, "");
   add(one.on_silent, gets_silent ? "callers still get the silent instances" : "callers still got the silent instances",
       one.has_lost_silent ? " until these were removed" : "");
-  add(one.unserved, "nobody" + served, "");
+  add(one.unserved, "nobody" + has + served, "");
   return joined(parts, "; ");
 }
 
@@ -74,12 +76,16 @@ bool is_planned(std::string_view cause) {
 }
 
 void Downtime::add_cause(std::string_view cause) {
-  std::erase(causes, cause);
-  if (!cause.empty()) causes.push_back(cause);
+  if (!cause.empty() && (causes.empty() || causes.back() != cause)) causes.push_back(cause);
 }
 
-void Downtime::add_reserve(std::string_view name) {
-  if (!name.empty() && std::ranges::find(reserves, name) == reserves.end()) reserves.push_back(name);
+void Downtime::add_reserves(std::string_view names) {
+  constexpr std::string_view separator = ", ";
+  while (!names.empty()) {
+    const std::string_view name = names.substr(0, names.find(separator));
+    if (std::ranges::find(reserves, name) == reserves.end()) reserves.push_back(name);
+    names.remove_prefix(std::min(names.size(), name.size() + separator.size()));
+  }
 }
 
 bool Downtime::is_failure() const {
@@ -110,10 +116,11 @@ std::string downtime_text(const Downtime& downtime) {
   std::vector<std::string> parts{
       (lasts ? "it has been " : "it was ") + state_text(downtime) + amount + because_text(downtime, "its"),
       callers_text(downtime, "its", /*with_lengths=*/true)};
-  const bool still_shares = downtime.is_on_reserve && !downtime.is_out;
-  if (downtime.outages > 0 && (still_shares || downtime.shared >= mentioned_min)) {
-    parts.push_back((still_shares ? "it has also been on " : "it was also on ") + reserve_text(downtime) + " for " +
-                    length_text(downtime.shared) + ", while too few of its own instances worked");
+  const bool is_still_beside_own = downtime.is_on_reserve && !downtime.is_out;
+  if (downtime.outages > 0 && (is_still_beside_own || downtime.beside_own >= mentioned_min)) {
+    parts.push_back((is_still_beside_own ? "it has also been on " : "it was also on ") + reserve_text(downtime) +
+                    " for " + length_text(downtime.beside_own) +
+                    ", while too few of its own instances could take calls");
   }
   if (downtime.has_lost_reserve) parts.emplace_back("the reserve was lost meanwhile");
   if (!downtime.abandoned_as.empty())
@@ -131,10 +138,10 @@ Downtime sum_of(const std::vector<ServiceDowntime>& parts) {
     const Downtime& one = *part.downtime;
     for (const auto count : {&Downtime::outages, &Downtime::failovers}) sum.*count += one.*count;
     for (const auto length :
-         {&Downtime::out, &Downtime::on_reserve, &Downtime::on_silent, &Downtime::unserved, &Downtime::shared})
+         {&Downtime::out, &Downtime::on_reserve, &Downtime::on_silent, &Downtime::unserved, &Downtime::beside_own})
       sum.*length += one.*length;
     for (const std::string_view cause : one.causes) sum.add_cause(cause);
-    for (const std::string_view name : one.reserves) sum.add_reserve(name);
+    for (const std::string_view name : one.reserves) sum.add_reserves(name);
     sum.has_lost_silent = sum.has_lost_silent || one.has_lost_silent;
   }
   return sum;

@@ -18,8 +18,8 @@ struct Downtime {
   Length on_reserve = {};  ///< the part of `out` in which a reserve got the calls
   Length on_silent = {};   ///< the part in which callers got instances that showed no sign of life
   Length unserved = {};    ///< the part in which callers got nothing
-  Length shared = {};      ///< on a reserve, but not out
-  /// The nodes' findings about the outages, or without any about the failovers. The latest comes last.
+  Length beside_own = {};  ///< in which a reserve got calls although own instances worked
+  /// The nodes' findings about the outages, or without any about the failovers. In the order of time.
   std::vector<std::string_view> causes = {};
   std::vector<std::string_view> reserves = {};
   std::string_view abandoned_as = {};  ///< `retired` or `forgotten`, if no instance has returned
@@ -30,10 +30,11 @@ struct Downtime {
   bool has_lost_silent = false;  ///< callers stopped getting a silent instance before the outage ended
 
   void add_cause(std::string_view cause);
-  void add_reserve(std::string_view name);
+  /// Takes the `served_by` of an event, which may list several.
+  void add_reserves(std::string_view names);
   /// How often and how long it was out, or without an outage, on a reserve.
   std::int64_t times() const { return outages > 0 ? outages : failovers; }
-  Length length() const { return outages > 0 ? out : shared; }
+  Length length() const { return outages > 0 ? out : beside_own; }
   /// Whether it was not brought about on purpose, as by a drain or a deregistration.
   bool is_failure() const;
   /// Equal for the downtimes that one sentence can tell together.

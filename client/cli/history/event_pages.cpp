@@ -47,10 +47,10 @@ std::optional<Moment> OlderEvents::kept_since() const {
   return since && is_ahead(*since) ? std::nullopt : since;
 }
 
-Document last_events(Session& session, const Admin::Query& filter, std::int64_t count, bool with_absent) {
+Document last_events(Session& session, const Admin::Query& filter, std::int64_t count, bool with_opt_in_events) {
   const auto ask = [&](Admin::Query query, bool is_first) {
     query.insert(query.end(), filter.begin(), filter.end());
-    return session.read(session.ask_events(query, with_absent, is_first ? "" : session.node()));
+    return session.read(session.ask_events(query, with_opt_in_events, is_first ? "" : session.node()));
   };
   OlderEvents pages(ask, OlderEvents::Order::oldest_first);
   std::vector<Document> events;

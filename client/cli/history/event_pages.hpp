@@ -65,6 +65,6 @@ class OlderEvents {
 
 /// Returns the last `count` events that match as one page, the oldest first. It is partial only if trying again did
 /// not help.
-Document last_events(Session& session, const Admin::Query& filter, std::int64_t count, bool with_absent = false);
+Document last_events(Session& session, const Admin::Query& filter, std::int64_t count, bool with_opt_in_events = false);
 
 }  // namespace muster::cli::history

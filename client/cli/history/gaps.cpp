@@ -71,6 +71,17 @@ Gaps without(const Gaps& gaps, const Gap& cut) {
   return out;
 }
 
+Gaps overlaps_of(const Gaps& gaps, const Gaps& times) {
+  Gaps out;
+  for (const Gap& gap : gaps) {
+    for (const Gap& time : times) {
+      const Moment from = std::max(gap.from, time.from), until = std::min(gap.until, time.until);
+      if (from < until) out.push_back({from, until, gap.reason});
+    }
+  }
+  return out;
+}
+
 std::string lack_text(const Gaps& gaps) {
   const std::string away = times_of(gaps, /*of_isolation=*/false), cut_off = times_of(gaps, /*of_isolation=*/true);
   return joined(

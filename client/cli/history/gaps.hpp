@@ -17,6 +17,8 @@ struct Gap {
 
   /// The node was cut off from the others. It did record events, but they may be incomplete or wrong.
   bool is_isolation() const { return reason == "isolated"; }
+  /// The node did not run, and so has accepted no change.
+  bool is_absence() const { return reason == "stopped" || reason == "ended" || reason == "paused"; }
 };
 using Gaps = std::vector<Gap>;
 
@@ -33,6 +35,8 @@ bool lies_in(const Gaps& gaps, Moment time);
 bool is_interrupted(const Gaps& gaps, Moment from, Moment until);
 /// Returns the parts of `gaps` that lie outside of `cut`.
 Gaps without(const Gaps& gaps, const Gap& cut);
+/// Returns the parts of `gaps` that lie in one of `times`.
+Gaps overlaps_of(const Gaps& gaps, const Gaps& times);
 /// `this node recorded nothing from 02:10:04 to 02:16:42`, for the last few that are notable. Empty if none is.
 std::string lack_text(const Gaps& gaps);
 

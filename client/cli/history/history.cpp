@@ -41,7 +41,7 @@ Document document_of(const Episode& one, const Texts& texts) {
   };
   return named.with("times", Document::whole(downtime.times()))
       .with("seconds", seconds(downtime.length()))
-      .with("reserve_seconds", seconds(downtime.on_reserve + downtime.shared))
+      .with("reserve_seconds", seconds(downtime.on_reserve + downtime.beside_own))
       .with("cause", downtime.causes.empty() ? Document() : Document(std::string(downtime.causes.back())))
       .with("open", Document::boolean(one.is_open));
 }
@@ -95,12 +95,15 @@ std::string closing_line(const Arguments& arguments, const std::string& node, co
                          bool has_left_reserves_out) {
   const bool is_whole =
       coverage.shortfall != Coverage::Shortfall::unreadable && std::ranges::none_of(coverage.gaps, is_notable);
-  std::string start = "This is what has happened";
-  if (is_empty && arguments.has("--problems")) {
+  std::string start = "No instance or node has come, failed or left";
+  if (!is_empty) {
+    start = "This is what has happened";
+  } else if (arguments.has("--problems")) {
     start = "No problem is recorded";
-  } else if (is_empty) {
-    start = has_left_reserves_out ? "No own instance or node" : "No instance or node";
-    start = is_whole ? start + " has come, failed or left" : "Nothing is recorded";
+  } else if (!is_whole) {
+    start = "Nothing is recorded";
+  } else if (has_left_reserves_out) {
+    start = "No own instance or node has come, failed or left";
   }
   std::set<std::string> others;
   for (const Filled& one : coverage.filled)
@@ -176,24 +179,24 @@ int show_history(const Arguments& arguments) {
 }  // namespace history
 
 Command history_command() {
-  return {.name = "history",
-          .summary = "Tell what has happened in the last day",
-          .description =
-              "Sums up the events on one screen, in local time. Problems come first, such as outages, failovers, "
-              "crash loops, lost nodes and drains without an end. Deployments and other routine follow. Where the node "
-              "was away, "
-              "the events of another node fill the gap. `muster events` has the single events.",
-          .parameters = {{.name = "SERVICE", .help = "Only this service"},
-                         {.name = "--since",
-                          .value = "TIME",
-                          .help = "The start, as an age (7d) or a time (03:15); 24h before the end by default"},
-                         {.name = "--until", .value = "TIME", .help = "The end, as an age (2h) or a time (04:00)"},
-                         {.name = "--problems", .help = "Only problems, and all of them"},
-                         {.name = "--all", .help = "Fold nothing: one line for each episode, the oldest first"},
-                         {.name = "--with-reserves", .help = "Also what has happened to the instances that are reserves"}},
-          .examples = {"muster history", "muster history orders --since 7d",
-                       "muster history --problems --since 22:00 --until 06:00"},
-          .run = history::show_history};
+  return {
+      .name = "history",
+      .summary = "Tell what has happened in the last day",
+      .description =
+          "Sums up the events on one screen, in local time. Problems come first, such as outages, failovers, "
+          "crash loops, lost nodes and drains without an end. Deployments and other routine follow. Where the node "
+          "was away, the events of another node fill the gap. `muster events` has the single events.",
+      .parameters = {{.name = "SERVICE", .help = "Only this service"},
+                     {.name = "--since",
+                      .value = "TIME",
+                      .help = "The start, as an age (7d) or a time (03:15); 24h before the end by default"},
+                     {.name = "--until", .value = "TIME", .help = "The end, as an age (2h) or a time (04:00)"},
+                     {.name = "--problems", .help = "Only problems, and all of them"},
+                     {.name = "--all", .help = "Fold nothing: one line for each episode, the oldest first"},
+                     {.name = "--with-reserves", .help = "Also what has happened to the instances that are reserves"}},
+      .examples = {"muster history", "muster history orders --since 7d",
+                   "muster history --problems --since 22:00 --until 06:00"},
+      .run = history::show_history};
 }
 
 }  // namespace muster::cli

@@ -9,6 +9,12 @@
 namespace muster::cli::history {
 namespace {
 
+/// What a beginning, or a repetition of it, has said.
+struct Phase {
+  Moment from = {};
+  std::string_view cause = {};
+};
+
 /// One outage, or one failover.
 struct Interval {
   Moment from = {};
@@ -16,9 +22,12 @@ struct Interval {
   Moment confirmed = {};  ///< when it was last said to have begun
   bool is_failover = false;
   bool is_open = true;
-  std::string_view cause = {};
+  std::vector<Phase> phases = {};  ///< none if only its end is known
   std::vector<std::string_view> reserves = {};
-  std::string_view ending = {};  ///< the finding of its end
+  std::string_view ending = {};         ///< the finding of its end, unless that is the usual return
+  std::optional<Moment> returned = {};  ///< of an abandoned failover: when own instances took over after all
+
+  bool is_partial() const { return !phases.empty() && phases.back().cause == "too_few"; }
 };
 
 bool is_abandonment(std::string_view ending) {
@@ -38,8 +47,11 @@ class OutageRules {
   /// The events of instances after one time and before another.
   std::span<const InstanceEvent> between(Moment after, Moment before) const;
   std::string_view cause_of(const OutageEvent& beginning) const;
+  std::optional<Moment> first_recovery(Moment after, Moment before) const;
+  Moment end_of_last_gap(Moment before) const;
   void close_if_end_was_missed(Interval& open, Moment before) const;
   void take(const OutageEvent& event, std::vector<Interval>& intervals) const;
+  void add_callers_fate(const Interval& outage, std::span<const Interval* const> failovers, Downtime& sum) const;
 
   const Texts& texts_;
   const Coverage& coverage_;
@@ -60,45 +72,72 @@ std::string_view OutageRules::cause_of(const OutageEvent& beginning) const {
   return cause;
 }
 
+std::optional<Moment> OutageRules::first_recovery(Moment after, Moment before) const {
+  const auto later = between(after, before);
+  const auto recovery = std::ranges::find_if(later, &InstanceEvent::recovers);
+  return recovery == later.end() ? std::nullopt : std::optional(recovery->from);
+}
+
+/// From then until `before`, the node has watched the service without a break. Earlier, it may have run as 0.6.0.
+Moment OutageRules::end_of_last_gap(Moment before) const {
+  Moment end;
+  for (const Gap& gap : coverage_.of_node)
+    if (gap.from < before) end = std::max(end, std::min(gap.until, before));
+  return end;
+}
+
 /// A node that was away may never record the end. The first recovery of an instance then stands for it.
 void OutageRules::close_if_end_was_missed(Interval& open, Moment before) const {
   const auto gap = std::ranges::find_if(coverage_.of_node, [&](const Gap& one) { return one.until >= open.confirmed; });
-  if (gap == coverage_.of_node.end() || open.cause == "too_few") return;
-  const auto later = between(std::max(open.confirmed, gap->from), before);
-  const auto recovery = std::ranges::find_if(later, &InstanceEvent::recovers);
-  if (recovery == later.end()) return;
-  open.until = recovery->from;
+  if (gap == coverage_.of_node.end() || open.is_partial()) return;
+  const auto recovery = first_recovery(std::max(open.confirmed, gap->from), before);
+  if (!recovery) return;
+  open.until = *recovery;
   open.is_open = false;
 }
 
-/// Applies an event to the outages, or to the failovers. An end also tells of its beginning.
+/// Applies an event to the outages, or to the failovers. Its `began_at` counts unless the service has recovered since.
 void OutageRules::take(const OutageEvent& event, std::vector<Interval>& intervals) const {
-  const std::optional<Moment> began = event.is_end ? event.began_at : event.from;
+  const std::string_view finding = texts_.view(event.finding);
+  const bool had_only_reserves = finding == "no_own";  // that is its normal state, and no failover
+  if (had_only_reserves && !event.is_end) return;
   const auto is_open = [&] { return !intervals.empty() && intervals.back().is_open; };
-  if (began && is_open()) close_if_end_was_missed(intervals.back(), *began);
+  const Moment claimed = std::min(event.began_at.value_or(event.from), event.from);
+  if (is_open() && (event.began_at || !event.is_end))
+    close_if_end_was_missed(intervals.back(), std::max(claimed, end_of_last_gap(event.from)));
+  const std::size_t closed = intervals.size() - (is_open() ? 1 : 0);
+  const Moment last_end = closed > 0 ? intervals[closed - 1].until : Moment::min();
+  const Moment known = is_open() ? intervals.back().from : event.from;
+  // A partial failover outlasts recoveries, and the recovery that ends an interval may be recorded just before the end.
+  const Moment doubted_until = event.is_end && !is_open() ? end_of_last_gap(known) : known;
+  const bool is_credible =
+      event.began_at && claimed >= last_end && (finding == "too_few" || !first_recovery(claimed, doubted_until));
   if (!is_open()) {
-    if (!began || (!intervals.empty() && *began < intervals.back().until)) return;  // it has been told already
-    intervals.push_back({.from = std::min(*began, event.from), .is_failover = event.is_failover});
+    if (event.is_end && !is_credible) {
+      const bool is_return = event.is_failover && (finding.empty() || had_only_reserves);
+      if (is_return && closed > 0 && is_abandonment(intervals.back().ending) && !intervals.back().returned)
+        intervals.back().returned = event.from;
+      return;
+    }
+    if (event.from < last_end) return;  // it has been told already
+    intervals.push_back({.from = event.from, .is_failover = event.is_failover});
   }
   Interval& open = intervals.back();
+  if (is_credible) open.from = std::min(open.from, claimed);
   if (event.served_by != Text::none) open.reserves.push_back(texts_.view(event.served_by));
-  if (!event.is_end) {
+  if (event.is_end) {
+    open.until = event.from;
+    open.is_open = false;
+    open.ending = had_only_reserves ? "" : finding;
+  } else {
     open.confirmed = event.from;
-    if (open.cause.empty()) open.cause = cause_of(event);
-    return;
+    if (open.phases.empty() || event.began_at) open.phases.push_back({event.from, cause_of(event)});
   }
-  const Moment earliest = intervals.size() > 1 ? intervals[intervals.size() - 2].until : Moment::min();
-  if (began) open.from = std::min(open.from, std::max(*began, earliest));
-  open.until = event.from;
-  open.is_open = false;
-  open.ending = texts_.view(event.finding);
 }
 
 std::vector<Interval> OutageRules::intervals_in(std::span<const OutageEvent> events) const {
   std::vector<Interval> outages, failovers;
   for (const OutageEvent& event : events) {
-    const bool is_first_return = texts_.view(event.finding) == "no_own";  // it has lived on its reserve from the start
-    if (is_first_return) take({.from = event.from, .is_failover = true}, failovers);
     take(event, event.is_failover ? failovers : outages);
     // From then on, living on the reserve is the normal state of the service.
     if (!event.is_failover && is_abandonment(texts_.view(event.finding)))
@@ -106,7 +145,7 @@ std::vector<Interval> OutageRules::intervals_in(std::span<const OutageEvent> eve
   }
   // A service that was taken away on purpose had no outage.
   std::erase_if(outages, [](const Interval& one) {
-    return is_abandonment(one.ending) && (one.cause.empty() || is_planned(one.cause));
+    return is_abandonment(one.ending) && std::ranges::all_of(one.phases, is_planned, &Phase::cause);
   });
   outages.insert(outages.end(), failovers.begin(), failovers.end());
   const Moment end = std::min(coverage_.until.value_or(Moment::max()), current_moment());
@@ -118,14 +157,46 @@ std::vector<Interval> OutageRules::intervals_in(std::span<const OutageEvent> eve
   return outages;
 }
 
+/// Divides the time of an outage by what its callers got.
+void OutageRules::add_callers_fate(const Interval& outage, std::span<const Interval* const> failovers,
+                                   Downtime& sum) const {
+  const auto time_on_reserve = [&](Moment from, Moment until) {
+    Downtime::Length length{};
+    for (auto other = std::ranges::upper_bound(failovers, from, {}, &Interval::until);
+         other != failovers.end() && (*other)->from < until; ++other)
+      length += std::min(until, (*other)->until) - std::max(from, (*other)->from);
+    return length;
+  };
+  const Downtime::Length on_reserve = time_on_reserve(outage.from, outage.until);
+  sum.on_reserve += on_reserve;
+  sum.beside_own -= on_reserve;
+  for (std::size_t at = 0; at < outage.phases.size(); ++at) {
+    const Phase& phase = outage.phases[at];
+    // A node that learns of an outage from its peers does not learn since when the reserve has served.
+    const Moment from = at == 0 && failovers.empty() ? outage.from : phase.from;
+    const Moment until = at + 1 < outage.phases.size() ? outage.phases[at + 1].from : outage.until;
+    if (until <= from) continue;
+    const Downtime::Length rest = until - from - time_on_reserve(from, until);
+    if (is_one_of(phase.cause, {"no_response", "preserved"})) {
+      sum.on_silent += rest;
+      const auto is_removal = [](const InstanceEvent& one) {
+        return one.before == Listing::up && one.after != Listing::up;
+      };
+      if (std::ranges::any_of(between(from, until), is_removal)) sum.has_lost_silent = true;
+    } else if (!phase.cause.empty()) {
+      sum.unserved += rest;
+    }
+  }
+}
+
 Downtime OutageRules::downtime_of(std::span<const Interval> run) const {
   Downtime sum;
   std::vector<const Interval*> outages, failovers;
   for (const Interval& one : run) {
     (one.is_failover ? failovers : outages).push_back(&one);
     (one.is_failover ? sum.is_on_reserve : sum.is_out) = one.is_open;
-    (one.is_failover ? sum.shared : sum.out) += one.until - one.from;
-    for (const std::string_view name : one.reserves) sum.add_reserve(name);
+    (one.is_failover ? sum.beside_own : sum.out) += one.until - one.from;
+    for (const std::string_view name : one.reserves) sum.add_reserves(name);
     sum.is_rough = sum.is_rough || is_interrupted(coverage_.gaps, one.from, one.until);
     sum.has_lost_reserve = sum.has_lost_reserve || one.ending == "reserve_lost";
   }
@@ -133,26 +204,9 @@ Downtime OutageRules::downtime_of(std::span<const Interval> run) const {
     sum.abandoned_as = ending;
   sum.outages = std::ssize(outages);
   sum.failovers = std::ssize(failovers);
-  for (const Interval* one : outages.empty() ? failovers : outages) sum.add_cause(one->cause);
-  for (const Interval* outage : outages) {
-    Downtime::Length rest = outage->until - outage->from;
-    for (auto other = std::ranges::upper_bound(failovers, outage->from, {}, &Interval::until);
-         other != failovers.end() && (*other)->from < outage->until; ++other) {
-      const auto both = std::min(outage->until, (*other)->until) - std::max(outage->from, (*other)->from);
-      sum.on_reserve += both;
-      sum.shared -= both;
-      rest -= both;
-    }
-    if (is_one_of(outage->cause, {"no_response", "preserved"})) {
-      sum.on_silent += rest;
-      const auto is_removal = [](const InstanceEvent& one) {
-        return one.before == Listing::up && one.after != Listing::up;
-      };
-      if (std::ranges::any_of(between(outage->from, outage->until), is_removal)) sum.has_lost_silent = true;
-    } else if (!outage->cause.empty()) {
-      sum.unserved += rest;
-    }
-  }
+  for (const Interval* one : outages.empty() ? failovers : outages)
+    for (const Phase& phase : one->phases) sum.add_cause(phase.cause);
+  for (const Interval* outage : outages) add_callers_fate(*outage, failovers, sum);
   return sum;
 }
 
@@ -174,10 +228,10 @@ void add_outages(ServiceEvents& service, std::span<const OutageEvent> events, co
   if (events.empty()) return;
   const OutageRules rules(service.texts, coverage, service.events);
   const std::string subject = service.texts[events.front().service];
-  const auto add_failback = [&](const Interval& failover) {
+  const auto add_failback = [&](const Interval& failover, Moment at) {
     const auto downtime = std::make_shared<const Downtime>(rules.downtime_of({&failover, 1}));
-    service.episodes.push_back({.from = failover.until,
-                                .until = failover.until,
+    service.episodes.push_back({.from = at,
+                                .until = at,
                                 .kind = "failback",
                                 .subject = subject,
                                 .text = failback_text(*downtime),
@@ -185,16 +239,11 @@ void add_outages(ServiceEvents& service, std::span<const OutageEvent> events, co
   };
   const std::vector<Interval> all = rules.intervals_in(events);
   std::vector<Interval> told;
-  for (const auto together : groups_of(all, {})) {
-    if (std::ranges::max(together, {}, &Interval::until).until < coverage.since) continue;
-    for (const Interval& one : together) {
-      if (one.ending == "no_own") {
-        add_failback(one);
-      } else {
-        told.push_back(one);
-      }
-    }
-  }
+  for (const auto together : groups_of(all, {}))
+    if (std::ranges::max(together, {}, &Interval::until).until >= coverage.since)
+      told.insert(told.end(), together.begin(), together.end());
+  for (const Interval& one : all)
+    if (one.returned >= coverage.since) add_failback(one, *one.returned);
   for (const auto run : groups_of(told, flap_pause)) {
     const auto downtime = std::make_shared<const Downtime>(rules.downtime_of(run));
     Moment last_event;
@@ -212,7 +261,7 @@ void add_outages(ServiceEvents& service, std::span<const OutageEvent> events, co
                                 .is_problem = downtime->outages > 0 || downtime->abandoned_as.empty(),
                                 .is_open = downtime->is_out || downtime->is_on_reserve});
     if (last_failover != nullptr && !last_failover->is_open && last_failover->ending.empty())
-      add_failback(*last_failover);
+      add_failback(*last_failover, last_failover->until);
   }
 }
 

@@ -58,7 +58,7 @@ InstanceEvent packed_instance_event(const Document& event, Moment at, Texts& tex
   if (out.is_decision()) {
     const std::string by = by_text(event);
     const std::string reason = event["reason"].text();
-    out.origin = texts.add(out.is_unexplained ? event_words(event) : by);
+    out.author_or_kind = texts.add(out.is_unexplained ? event_words(event) : by);
     out.reason = texts.add((by.empty() ? "" : ", " + by) + (reason.empty() ? "" : ": " + reason));
   } else {
     out.reason = texts.add(out.has_remark ? remark : event["reason"].text());

@@ -59,8 +59,8 @@ struct InstanceEvent {
   Text address = {};  ///< only where a rule may name the host
   Text version = {};
   Text previous_version = {};
-  Text reason = {};  ///< Of a decision, it is the end of the episode's text: `, by alice: new disk`.
-  Text origin = {};  ///< who has set or ended a drain; or the words for an unexplained removal
+  Text reason = {};          ///< Of a decision, it is the end of the episode's text: `, by alice: new disk`.
+  Text author_or_kind = {};  ///< who has set or ended a drain; or the episode's kind, of an unexplained removal
   Cause cause = Cause::other;
   Listing before = Listing::absent;
   Listing after = Listing::absent;
@@ -84,7 +84,7 @@ struct InstanceEvent {
 /// The beginning or the end of a service's outage or failover.
 struct OutageEvent {
   Moment from = {};
-  std::optional<Moment> began_at = {};  ///< of an end
+  std::optional<Moment> began_at = {};  ///< of an end, or of a repeated beginning
   Text service = {};
   Text finding = {};
   Text served_by = {};

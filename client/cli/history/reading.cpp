@@ -1,7 +1,9 @@
 #include "client/cli/history/reading.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "client/cli/history/event_pages.hpp"
@@ -46,6 +48,9 @@ void erase_among_first(std::vector<Event>& events, std::size_t count, Matches ma
   events.erase(std::remove_if(events.begin(), end, matches), end);
 }
 
+/// A node that was cut off may have missed events, but its record is better than none.
+enum class Witness : std::uint8_t { connected, also_isolated };
+
 class HistoryReader {
  public:
   HistoryReader(Session& session, const Arguments& arguments, PackedEvents& events)
@@ -57,8 +62,10 @@ class HistoryReader {
   void read_own_events();
   void read_earlier_outages();
   void fill_gaps();
-  void fill_from(const std::string& url, bool with_start);
-  Gaps read_gap(Session& peer, const Gap& gap);
+  Settings settings_for(const std::string& url) const;
+  void drop_isolation_among_absent(const std::vector<std::string>& urls, std::int64_t others);
+  void fill_from(const std::string& url, bool with_start, Witness witness);
+  Gaps read_gap(Session& peer, const std::string& url, const Gap& gap, Witness witness);
   void add_returns(Session& peer, std::size_t own);
   void drop_replaced_events(std::size_t own, const Gaps& covered);
   void drop_replaced_outages(std::size_t own, const Gaps& covered);
@@ -70,8 +77,11 @@ class HistoryReader {
   PackedEvents& events_;
   Coverage coverage_;
   Moment asked_since_;
-  std::string own_node_;     ///< its id
-  std::string own_address_;  ///< its name in the events of other nodes
+  std::string own_node_;                      ///< its id
+  std::string own_address_;                   ///< its name in the events of other nodes
+  bool is_of_pair_ = false;                   ///< the cluster has only one other node
+  std::set<std::string> isolated_witnesses_;  ///< the URLs of nodes that were cut off during a gap of this one
+  std::set<std::string> silent_urls_;         ///< of nodes that could not be asked
   Progress progress_;
   std::int64_t count_ = 0;
 };
@@ -87,7 +97,8 @@ Coverage HistoryReader::read() {
   coverage_.until = period.until;
   session_.prefer_ready_node();
   read_own_events();
-  if (coverage_.shortfall == Coverage::Shortfall::none) read_earlier_outages();
+  using enum Coverage::Shortfall;
+  if (coverage_.shortfall == none || coverage_.shortfall == not_kept) read_earlier_outages();
   fill_gaps();
   return coverage_;
 }
@@ -96,7 +107,7 @@ void HistoryReader::read_own_events() {
   const Admin::Query filter = history_filter(arguments_, asked_since_, coverage_.until);
   OlderEvents pages([&](Admin::Query query, bool is_first) {
     query.insert(query.end(), filter.begin(), filter.end());
-    return session_.read(session_.ask_events(query, /*with_optional=*/true, is_first ? "" : session_.node()));
+    return session_.read(session_.ask_events(query, /*with_opt_in_events=*/true, is_first ? "" : session_.node()));
   });
   Moment last_read = current_moment();
   while (pages.has_more() && events_.bytes() < own_bytes_max) {
@@ -110,7 +121,7 @@ void HistoryReader::read_own_events() {
   coverage_.has_joined_late =
       std::ranges::any_of(events_.of_instances, [&](const InstanceEvent& one) { return one.from < kept_since; });
   order_appended(events_.of_instances, 0, kept_since);
-  order_appended(events_.of_outages, 0, kept_since);
+  order_appended(events_.of_outages, 0, std::nullopt);  // an outage that it has learned of may still last
   order_appended(events_.of_registry, 0, kept_since);
   Moment since = pages.is_partial() ? last_read : kept_since.value_or(last_read);
   if (!kept_since && !pages.has_more())
@@ -132,7 +143,7 @@ void HistoryReader::read_earlier_outages() {
   Admin::Query query = history_filter(arguments_, std::nullopt, asked_since_);
   query.emplace_back("cause", "outage_began,outage_ended,failover_began,failover_ended");
   query.emplace_back("limit", std::to_string(page_events_max));
-  const auto response = session_.ask_events(query, /*with_optional=*/false, session_.node());
+  const auto response = session_.ask_events(query, /*with_opt_in_events=*/false, session_.node());
   if (!response) return;  // a node of 0.6.0 does not know these causes
   const Document page = Document::parse(response->body);
   for (const Document& event : page["events"].items())
@@ -147,33 +158,85 @@ void HistoryReader::fill_gaps() {
   const std::size_t named = urls.size();
   const bool is_unreadable = coverage_.shortfall == Coverage::Shortfall::unreadable;
   if (named == 0 && coverage_.gaps.empty() && !is_unreadable) return;
+  std::int64_t others = 0;
   if (const auto response = session_.admin().request({.path = "/v1/peers", .node = session_.node()})) {
     const Document cluster = Document::parse(response->body);
     own_address_ = cluster["address"].text();
+    const auto is_member = [](const Document& peer) { return !peer["former"]; };
+    others = std::max<std::int64_t>(cluster["expected"].number(),
+                                    std::ranges::count_if(cluster["peers"].items(), is_member));
+    is_of_pair_ = others == 1;
+    others = std::max<std::int64_t>(others, std::ssize(cluster["nodes"].items()));
     for (const Document& node : cluster["nodes"].items()) {
       const std::string url = node.text();
       const bool exposes_token = session_.node().starts_with("https:") && !url.starts_with("https:");
       if (!exposes_token && std::ranges::find(urls, url) == urls.end()) urls.push_back(url);
     }
   }
-  for (std::size_t at = 0; at < urls.size(); ++at) {
-    try {
-      fill_from(urls[at], at < named || is_unreadable);
-    } catch (const Failure&) {
-      // What this node could not fill remains a gap, of which the reader is told.
-      if (at < named) coverage_.unanswered = urls[at];
+  drop_isolation_among_absent(urls, others);
+  for (const Witness witness : {Witness::connected, Witness::also_isolated}) {
+    for (std::size_t at = 0; at < urls.size(); ++at) {
+      const std::string& url = urls[at];
+      try {
+        if (!silent_urls_.contains(url) && (witness == Witness::connected || isolated_witnesses_.contains(url)))
+          fill_from(url, at < named || is_unreadable, witness);
+      } catch (const Failure&) {
+        silent_urls_.insert(url);  // what it could not fill remains a gap, of which the reader is told
+      }
+      if (at < named && silent_urls_.contains(url)) coverage_.unanswered = url;
     }
   }
 }
 
-void HistoryReader::fill_from(const std::string& url, bool with_start) {
+Settings HistoryReader::settings_for(const std::string& url) const {
   Settings settings = settings_for_commands(arguments_);
   settings.nodes = {url};
   settings.log = [](std::string_view) {};
-  Session peer(arguments_, settings);
+  return settings;
+}
+
+/// A node has missed nothing while all `others` were stopped, ended or paused. It misses them a little earlier and
+/// longer than they are away, and these margins are no gaps either.
+void HistoryReader::drop_isolation_among_absent(const std::vector<std::string>& urls, std::int64_t others) {
+  const auto first = std::ranges::find_if(coverage_.gaps, &Gap::is_isolation);
+  if (first == coverage_.gaps.end() || others == 0) return;
+  const Admin::Query query{{"since", time_text(first->from)}, {"limit", "1"}};
+  std::set<std::string> answered;
+  Gaps all_absent{{Moment::min(), Moment::max()}};
+  for (const std::string& url : urls) {
+    if (all_absent.empty()) return;
+    Session peer(arguments_, settings_for(url));
+    peer.admin().use_only_configured_nodes();
+    const auto response = peer.ask_events(query, /*with_opt_in_events=*/false);
+    if (!response) {
+      silent_urls_.insert(url);
+      continue;
+    }
+    const Document page = Document::parse(response->body);
+    if (page["node"].is(own_node_) || !answered.insert(page["node"].text()).second) continue;
+    Gaps absences;
+    add_gaps(page, absences);
+    std::erase_if(absences, [](const Gap& gap) { return !gap.is_absence(); });
+    all_absent = overlaps_of(all_absent, credible(absences));
+  }
+  if (std::ssize(answered) < others) return;
+  Gaps rest;
+  for (const Gap& gap : coverage_.gaps) {
+    Gaps parts{gap};
+    if (const Gaps harmless = overlaps_of(parts, all_absent); gap.is_isolation() && !harmless.empty()) {
+      for (const Gap& time : harmless) parts = without(parts, time);
+      std::erase_if(parts, [](const Gap& part) { return !is_notable(part); });
+    }
+    rest.insert(rest.end(), parts.begin(), parts.end());
+  }
+  coverage_.gaps = std::move(rest);
+}
+
+void HistoryReader::fill_from(const std::string& url, bool with_start, Witness witness) {
+  Session peer(arguments_, settings_for(url));
   peer.admin().use_only_configured_nodes();
   const auto take = [&](const Gap& gap) {
-    Gaps covered = read_gap(peer, gap);
+    Gaps covered = read_gap(peer, url, gap, witness);
     for (const Gap& part : covered) {
       coverage_.gaps = without(coverage_.gaps, part);
       coverage_.filled.push_back({part, url});
@@ -181,6 +244,8 @@ void HistoryReader::fill_from(const std::string& url, bool with_start) {
     return covered;
   };
   Gaps wanted = coverage_.gaps;
+  // Of two nodes, neither is cut off alone. So the other one has no better record of an isolation.
+  if (is_of_pair_ || witness == Witness::also_isolated) std::erase_if(wanted, std::mem_fn(&Gap::is_isolation));
   std::ranges::stable_sort(wanted, {}, [](const Gap& gap) { return gap.from - gap.until; });
   wanted.resize(std::min(wanted.size(), gaps_asked_max));
   for (const Gap& gap : wanted) take(gap);
@@ -196,11 +261,11 @@ void HistoryReader::fill_from(const std::string& url, bool with_start) {
 }
 
 /// Adds the events of the times that the other node has recorded itself, and returns these times.
-Gaps HistoryReader::read_gap(Session& peer, const Gap& gap) {
+Gaps HistoryReader::read_gap(Session& peer, const std::string& url, const Gap& gap, Witness witness) {
   const Admin::Query filter = history_filter(arguments_, gap.from, gap.until + std::chrono::milliseconds(1));
   OlderEvents pages([&](Admin::Query query, bool) {
     query.insert(query.end(), filter.begin(), filter.end());
-    Document page = Document::parse(value_of(peer.ask_events(query, /*with_optional=*/true)).body);
+    Document page = Document::parse(value_of(peer.ask_events(query, /*with_opt_in_events=*/true)).body);
     if (page["node"].is(own_node_)) throw Failure(exit_failed, "it is the same node under another name");
     return page;
   });
@@ -236,7 +301,10 @@ Gaps HistoryReader::read_gap(Session& peer, const Gap& gap) {
   }
   Gaps covered{gap};
   if (*kept_since > gap.from) covered = without(covered, {Moment::min(), *kept_since});
-  for (const Gap& lacking : credible(pages.gaps())) covered = without(covered, lacking);
+  for (const Gap& lacking : credible(pages.gaps())) {
+    if (lacking.is_isolation()) isolated_witnesses_.insert(url);
+    if (!lacking.is_isolation() || witness == Witness::connected) covered = without(covered, lacking);
+  }
   const auto keep_covered = [&](auto& events, std::size_t first) {
     const auto is_outside = [&](const auto& event) { return !lies_in(covered, event.from); };
     order_appended(events, first, std::nullopt);
@@ -271,7 +339,7 @@ void HistoryReader::add_returns(Session& peer, std::size_t own) {
   query.emplace_back("cause", "node_back,node_joined");
   query.emplace_back("after", "0");
   query.emplace_back("limit", std::to_string(page_events_max));
-  const auto response = peer.ask_events(query, /*with_optional=*/false);
+  const auto response = peer.ask_events(query, /*with_opt_in_events=*/false);
   if (!response) return;
   const Document page = Document::parse(response->body);
   for (const Document& event : page["events"].items()) {
@@ -307,8 +375,10 @@ void HistoryReader::drop_replaced_events(std::size_t own, const Gaps& covered) {
 
 /// Only the other node says which outages have begun in the gap. An own event after it may still end one of them.
 void HistoryReader::drop_replaced_outages(std::size_t own, const Gaps& covered) {
-  for (OutageEvent& event : std::span(events_.of_outages).first(own))
-    if (event.began_at && lies_in(covered, *event.began_at)) event.began_at.reset();
+  for (OutageEvent& event : std::span(events_.of_outages).first(own)) {
+    if (event.began_at && lies_in(covered, *event.began_at))
+      event.began_at = event.is_end ? std::nullopt : std::optional(event.from);
+  }
   erase_among_first(events_.of_outages, own, [&](const OutageEvent& one) { return lies_in(covered, one.from); });
 }
 

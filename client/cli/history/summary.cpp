@@ -71,6 +71,12 @@ Episode line_of_many(Burst<Episode> group, const Texts& texts) {
   return line;
 }
 
+/// Outages by a failure come before those by a drain, and before partial failovers.
+int part_of(const Episode& one) {
+  if (one.is_outage()) return one.downtime->outages > 0 && one.downtime->is_failure() ? 0 : 1;
+  return one.is_problem ? 2 : 3;
+}
+
 int rank_of(const Episode& one) {
   if (one.is_outage() && one.downtime->is_failure()) return one.is_open ? -2 : -1;
   if (one.is_broken) return 0;
@@ -113,9 +119,8 @@ std::vector<Episode> summary_of(const std::vector<Episode>& episodes, const Text
     if (line.is_in_gap) line.text += " (events may be missing)";
   }
   std::ranges::sort(lines, [](const Episode& a, const Episode& b) {
-    if (a.is_outage() != b.is_outage()) return a.is_outage();
-    return std::tie(b.is_problem, a.from, a.subject, a.kind, a.text) <
-           std::tie(a.is_problem, b.from, b.subject, b.kind, b.text);
+    if (part_of(a) != part_of(b)) return part_of(a) < part_of(b);
+    return std::tie(a.from, a.subject, a.kind, a.text) < std::tie(b.from, b.subject, b.kind, b.text);
   });
   return lines;
 }

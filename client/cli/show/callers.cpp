@@ -18,6 +18,10 @@ Document ask_for_calls(Session& session, const Admin::Query& query) {
   return response ? Document::parse(response->body) : Document();
 }
 
+Document read_callers(Session& session, const std::string& service) {
+  return ask_for_calls(session, {{"service", service}, {"direction", "incoming"}, {"limit", "1000"}})["called_by"];
+}
+
 /// `failed over`, `down and flapping`. Empty if the service is in no trouble.
 std::string trouble_of(const Document& service) {
   const std::string state = state_of_service(service);
@@ -82,9 +86,8 @@ std::vector<Document> read_troubled_callees(Session& session, const Document& ca
 }
 
 std::int64_t count_callers(Session& session, const std::string& service) {
-  const Document calls = ask_for_calls(session, {{"service", service}, {"direction", "incoming"}, {"limit", "1000"}});
   std::set<std::string> callers;
-  for (const Document& end : calls["called_by"].items())
+  for (const Document& end : read_callers(session, service).items())
     callers.insert(end["service"] && !end["guess"] ? end["service"].text() : "/" + end["address"].text());
   return std::ssize(callers);
 }
@@ -105,14 +108,14 @@ void print_calls(Session& session, const Document& calls, const std::vector<Docu
 }
 
 void print_affected_callers(Session& session, const std::string& service) {
-  const Document calls = ask_for_calls(session, {{"service", service}, {"direction", "incoming"}, {"limit", "1000"}});
-  if (calls["called_by"].items().empty() || !lacks_working_instance(session, service)) return;
-  print_line("The failure of " + shown_service(service) + " affects " + call_ends_text(calls["called_by"]) + ".");
+  const Document callers = read_callers(session, service);
+  if (callers.items().empty() || !lacks_working_instance(session, service)) return;
+  print_line("The failure of " + shown_service(service) + " affects " + call_ends_text(callers) + ".");
 }
 
 std::string watched_by_text(Session& session, const std::string& name) {
-  const Document calls = ask_for_calls(session, {{"service", name}, {"direction", "incoming"}});
-  return calls["called_by"].items().empty() ? "" : "; it is watched by " + call_ends_text(calls["called_by"]);
+  const Document callers = read_callers(session, name);
+  return callers.items().empty() ? "" : "; it is watched by " + call_ends_text(callers);
 }
 
 void add_unknown_names(Session& session, std::vector<Trouble>& out) {

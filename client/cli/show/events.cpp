@@ -84,7 +84,7 @@ Result<Admin::Response> EventPrinter::ask(Admin::Query query, const std::string&
   query.insert(query.end(), filter_.begin(), filter_.end());
   if (period_.since) query.emplace_back("since", time_text(*period_.since));
   if (period_.until) query.emplace_back("until", time_text(*period_.until));
-  return session_.ask_events(query, /*with_optional=*/!session_.json(), node);
+  return session_.ask_events(query, /*with_opt_in_events=*/!session_.json(), node);
 }
 
 /// The newest page is kept. Of older ones, it only looks for the first event, and then reads them again from there.

@@ -16,15 +16,12 @@
 namespace muster::cli {
 namespace {
 
-/// `2 up, 1 down, 1 flapping, 3 reserves`. It begins with the state, if the row does not tell that otherwise.
+/// `2 up, 1 down, 1 flapping, 3 reserves`.
 std::string states_cell(Session& session, const Document& service) {
   const StateCounts own = count_own_states(session, service);
   const std::int64_t reserves = service["instances"].number() - own.total();
-  const std::string state = state_of_service(service);
-  return joined({state == health_cell(service) || service["state"].is("not_responding") ? "" : state,
-                 joined({own.text(), service["flapping"] ? service["flapping"].text() + " flapping" : "",
-                         service["own"] && reserves > 0 ? counted(reserves, "reserve") : ""})},
-                ": ");
+  return joined({own.text(), service["flapping"] ? service["flapping"].text() + " flapping" : "",
+                 service["own"] && reserves > 0 ? counted(reserves, "reserve") : ""});
 }
 
 int show_services(const Arguments& arguments) {
@@ -47,12 +44,10 @@ int show_services(const Arguments& arguments) {
   const bool grouped =
       std::ranges::any_of(services, [](const Document& one) { return !nacos_parts(one["name"].text()).empty(); });
   Table table({grouped ? "[NAMESPACE/GROUP/]SERVICE" : "SERVICE", "HEALTH", "INSTANCES", "STATES"});
-  std::ranges::stable_partition(services, [](const Document& one) {
-    return one["state"] || is_one_of(one["health"].text(), {"down", "gone"});
-  });
+  std::ranges::stable_sort(services, {}, rank_of_state);
   for (const Document& one : services)
     table.add(
-        {shown_service(one["name"].text()), health_cell(one), one["instances"].text(), states_cell(session, one)});
+        {shown_service(one["name"].text()), state_of_service(one), one["instances"].text(), states_cell(session, one)});
   table.print();
   return exit_done;
 }

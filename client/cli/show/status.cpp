@@ -171,13 +171,12 @@ Command status_command() {
           .summary = "Show what is down, and why",
           .description =
               "Shows the totals, each alert with its cure and the critical ones first, each node that this command "
-              "cannot use, hosts that may be "
-              "dead, instances that were lost in the last hour, drained hosts, and "
-              "the ten services that are worst off. The outage with the most callers comes first. A service is down if "
-              "no instance is UP, or only preserved ones, "
-              "degraded if one fails, and reduced if one starts or is out of service. One that lost its "
-              "last instance "
-              "in the past day is gone, or ended if that was deregistered.",
+              "cannot use, hosts that may be dead, instances that were lost in the last hour, drained hosts, and the "
+              "ten services that are worst off. The outage with the most callers comes first. A service is down if no "
+              "instance is UP, or only preserved ones, degraded if one fails, and reduced if one starts or is out of "
+              "service. One that lost its last instance in the past day is gone, or ended if that was deregistered. A "
+              "service is not responding if all its checks time out. While its reserve gets calls, it has failed over "
+              "if its own instances have failed, and is otherwise on reserve.",
           .examples = {"muster status", "MUSTER_NODES=https://muster-1:8761,https://muster-2:8761 muster status"},
           .run = show_status};
 }

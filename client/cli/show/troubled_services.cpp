@@ -99,6 +99,7 @@ std::vector<Document> services_to_show(Session& session, const Document& status)
     else if (!has_troubled_health(service))
       services.push_back(service.with("why", flapping_of_service(status["flapping"], service)));
   }
+  std::ranges::stable_partition(services, is_out);
   return services;
 }
 
@@ -106,7 +107,7 @@ void print_services(Session& session, const std::vector<Document>& services, con
   Table table({"SERVICE", "HEALTH", "UP", "WHY"});
   for (const Document& service : services) {
     const StateCounts own = count_own_states(session, service);
-    table.add({shown_service(service["name"].text()), health_cell(service),
+    table.add({shown_service(service["name"].text()), state_of_service(service),
                std::to_string(own.up) + "/" + std::to_string(own.total()),
                shortened(service["why"].text(), trouble_columns_max)});
   }

@@ -138,7 +138,11 @@ void add_state(Table& table, Session& session, const Document& instance) {
 void print_why(Session& session, const Document& found, const std::string& service, const std::string& id) {
   const auto events = found["events"].items();
   Table state({"", ""});
-  if (const std::string text = state_text(found["service"]); !text.empty()) state.add({"Service", text});
+  // The rows of an only instance that does not respond say all there is to say, with the time of its first timeout.
+  const bool is_told_below =
+      found["service"]["instances"].is("1") && does_not_respond(found["instance"]) && !found["service"]["own"];
+  if (const std::string text = state_text(found["service"]); !text.empty() && !is_told_below)
+    state.add({"Service", text});
   state.add({"Instance", shown_service(service) + " " + id});
   if (const Document flapping = found["flapping"]) {
     state.add({"Flapping",
@@ -282,7 +286,7 @@ int show_why(const Arguments& arguments) {
   std::erase_if(flapping, [&](const Document& one) { return arguments.has("ID") || has_id(one); });
   const Document page = session.read(session.admin().instances({{"service", service}, {"id", id}}));
   const Document events =
-      history::last_events(session, {{"service", service}, {"id", id}}, 20, /*with_absent=*/!session.json());
+      history::last_events(session, {{"service", service}, {"id", id}}, 20, /*with_opt_in_events=*/!session.json());
   Document instance;
   Document orphaned;
   if (const auto rows = page["instances"].items(); !rows.empty()) {

@@ -12,10 +12,15 @@ const MISTAKES = 3;
  * @returns {Promise<Calls | null>} */
 const readCalls = (query) => read('calls', query).catch(() => null);
 
-/** @param {Calls} calls @param {boolean} isDown whether callers find no working instance */
-function callersLine({ called_by: callers, truncated, missing_nodes: missing }, isDown) {
-  if (callers.length === 0) return isDown && h('span.example', null, 'No caller is seen, but some kinds cannot be.');
-  return h('span.example', null, h('b', null, isDown ? 'Affects ' : 'Called by '), endsPhrase(callers, NAMES),
+/** @param {string} service */
+export const readCallers = (service) => readCalls({ service, direction: 'incoming', limit: 1000 });
+
+/** @param {Calls} calls @param {boolean} isUnserved whether the service is out, and no reserve gets its calls */
+function callersLine({ called_by: callers, truncated, missing_nodes: missing }, isUnserved) {
+  if (callers.length === 0) {
+    return isUnserved && h('span.example', null, 'No caller is seen, but the nodes cannot see every kind of client.');
+  }
+  return h('span.example', null, h('b', null, 'Called by '), endsPhrase(callers, NAMES),
     truncated || missing.length > 0 ? '. The list is incomplete.' : '.');
 }
 
@@ -25,12 +30,8 @@ export async function addCallers(problems) {
   const firsts = problems.filter((one) =>
     one.service && one === problems.find(({ service }) => service === one.service));
   const [all] = await Promise.all([readCalls({}), ...firsts.map(async (problem) => {
-    const calls = await readCalls({ service: problem.service, direction: 'incoming', limit: 1000 });
-    if (!calls) return;
-    // An only instance that hangs is still UP, and an idle reserve is healthy but gets no calls.
-    const working = problem.outage ? { total: Number(problem.served) }
-      : await read('instances', { service: problem.service, status: 'UP', health: 'ok', limit: 0 }).catch(() => null);
-    problem.text = [problem.text, callersLine(calls, working?.total === 0)];
+    const calls = await readCallers(problem.service ?? '');
+    if (calls) problem.text = [problem.text, callersLine(calls, Boolean(problem.out && !problem.served))];
   })]);
   const unknown = all?.unknown_names ?? [];
   problems.push(...unknown.slice(0, MISTAKES).map(unknownNameItem));

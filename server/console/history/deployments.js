@@ -119,13 +119,14 @@ export function nameDeploymentsOfLoops(loops, moves, events) {
     const deployment = deployments.find((one) => one.version === version && one.from <= loop.from &&
       loop.from <= one.until + (one.previous ? FLAP_PAUSE_MS : PAUSE_MS));
     const debut = debuts.get(version);
-    const origin = deployment ?? (debut?.previous && loop.from - debut.from <= FLAP_PAUSE_MS ? debut : null);
+    const rollout = deployment ?? (debut?.previous && loop.from - debut.from <= FLAP_PAUSE_MS ? debut : null);
     // A deployment did not bring what was there before it.
-    if (!origin || loops.some(({ episode }) => episode.from < origin.from && origin.from <= episode.until + PAUSE_MS)) {
+    if (!rollout ||
+      loops.some(({ episode }) => episode.from < rollout.from && rollout.from <= episode.until + PAUSE_MS)) {
       if (version) loop.text = `version ${version}; ${loop.text}`;
       continue;
     }
-    const { previous } = origin;
+    const { previous } = rollout;
     const since = crashing ? 'crashing since' : 'failing since';
     const change = version && previous
       ? `${previous} → ${version}; ${since} that deployment`

@@ -1,4 +1,5 @@
 // What the outages and failovers of one line of the history add up to, and the sentences that tell it.
+import { OUTAGE_CAUSE_WORDS } from '../lib/outage_causes.js';
 import { count, duration } from '../lib/text.js';
 import { fewNames } from './bursts.js';
 
@@ -10,8 +11,8 @@ import { fewNames } from './bursts.js';
  * @property {number} onReserve the part of `out` in which a reserve got the calls
  * @property {number} onSilent the part in which callers got instances that showed no sign of life
  * @property {number} unserved the part in which callers got nothing
- * @property {number} shared on a reserve, but not out
- * @property {string[]} causes the nodes' findings about the outages, or without any about the failovers
+ * @property {number} besideOwn in which a reserve got calls although own instances worked
+ * @property {string[]} causes the nodes' findings about the outages, or without any about the failovers, by time
  * @property {string[]} reserves
  * @property {string} abandonedAs `retired` or `forgotten`, if no instance has returned
  * @property {boolean} isOut still
@@ -23,11 +24,7 @@ import { fewNames } from './bursts.js';
 
 const MENTIONED_MIN_MS = 1000; // a shorter part of a downtime is not mentioned beside a longer one
 const SERVICES_NAMED_MAX = 20;
-const PREDICATES = {
-  failed: 'failed', evicted: 'were evicted', no_response: 'did not respond', preserved: 'sent no heartbeats',
-  reported_down: 'reported DOWN', drained: 'were drained or out of service', deregistered: 'were deregistered',
-  starting: 'were starting', too_few: 'were too few',
-};
+const CAUSES_IN_ORDER_MAX = 3;
 const LOST_RESERVE = 'the reserve was lost meanwhile';
 
 /** @param {string} cause */
@@ -42,23 +39,30 @@ export const patternOf = (one) =>
  * @param {Downtime} one */
 const extentOf = (one) => (one.outages > 0
   ? { times: one.outages, ms: one.out, lasts: one.isOut }
-  : { times: one.failovers, ms: one.shared, lasts: one.isOnReserve });
+  : { times: one.failovers, ms: one.besideOwn, lasts: one.isOnReserve });
 
 /** @param {number} ms */
 const lengthText = (ms) => (ms < MENTIONED_MIN_MS ? 'less than a second' : duration(ms));
 /** @param {Downtime} downtime */
-const reserveText = ({ reserves }) => (reserves.length > 0 ? `the reserve ${fewNames(reserves)}` : 'a reserve');
+const hasSeveralReserves = ({ reserves }) => new Set(reserves).size > 1;
+/** @param {Downtime} one */
+const reserveText = (one) => (one.reserves.length === 0 ? 'a reserve'
+  : `${hasSeveralReserves(one) ? 'the reserves' : 'the reserve'} ${fewNames(one.reserves)}`);
 /** @param {Downtime} one */
 const stateText = (one) => (one.outages > 0 ? 'out' : `on ${reserveText(one)}`);
 /** @param {(string | false)[]} parts */
 const clauses = (...parts) => parts.filter(Boolean).join('; ');
 
-/** @param {Downtime} downtime @param {'its' | 'their'} whose */
-function becauseText({ causes, failovers }, whose) {
-  const instances = `${whose} ${failovers > 0 ? 'own ' : ''}instances`;
-  if (new Set(causes).size === 1 && causes[0] === 'too_few') return `, because too few of ${instances} worked`;
-  const known = Object.entries(PREDICATES).filter(([cause]) => causes.includes(cause)).map(([, words]) => words);
-  return known.length > 0 ? `, because ${instances} ${known.join(' or ')}` : ', for an unknown cause';
+/** The few causes of a single outage are told in their order. @param {Downtime} one @param {'its' | 'their'} whose */
+function becauseText(one, whose) {
+  const { causes } = one;
+  const isSequence = extentOf(one).times === 1 && causes.length <= CAUSES_IN_ORDER_MAX;
+  const predicates = (isSequence ? causes : Object.keys(OUTAGE_CAUSE_WORDS).filter((cause) => causes.includes(cause)))
+    .flatMap((cause) => OUTAGE_CAUSE_WORDS[cause]?.past ?? []);
+  const instances = `${whose} ${one.failovers > 0 ? 'own instances' : 'instances'}`;
+  const reasons = [predicates.length > 0 && `${instances} ${predicates.join(isSequence ? ', and later ' : ' or ')}`,
+    causes.includes('too_few') && `too few of ${instances} could take calls`].filter(Boolean);
+  return reasons.length > 0 ? `, because ${reasons.join(', or ')}` : ', for an unknown cause';
 }
 
 /** Who served the callers during the outages. Lengths mean nothing if they are the sums of several services.
@@ -68,11 +72,11 @@ function callersText(one, whose, withLengths) {
   const isWhole = (/** @type {number} */ ms) => one.out - ms < MENTIONED_MIN_MS;
   const part = (/** @type {number} */ ms, /** @type {string} */ text, end = '') =>
     ms >= least && text + (isWhole(ms) ? end : ` for ${withLengths ? lengthText(ms) : 'a time'}`);
-  const served = `${one.isOut ? 'has ' : ''}served ${whose} callers`;
+  const served = (/** @type {string} */ has) => `${one.isOut ? `${has} served` : 'served'} ${whose} callers`;
   const get = one.isOut && !one.lostSilent && isWhole(one.onSilent) ? 'get' : 'got';
-  return clauses(part(one.onReserve, `${reserveText(one)} ${served}`),
+  return clauses(part(one.onReserve, `${reserveText(one)} ${served(hasSeveralReserves(one) ? 'have' : 'has')}`),
     part(one.onSilent, `callers still ${get} the silent instances`, one.lostSilent ? ' until these were removed' : ''),
-    part(one.unserved, `nobody ${served}`));
+    part(one.unserved, `nobody ${served('has')}`));
 }
 
 /** "it was out for 40 s, because its instances failed; nobody served its callers". @param {Downtime} one */
@@ -81,14 +85,14 @@ export function downtimeText(one) {
   const amount = times > 1
     ? `${count(times, 'time')}, for ${one.rough ? 'about ' : ''}${lengthText(ms)} in all`
     : `for ${one.rough ? 'at most ' : ''}${lengthText(ms)}`;
-  const stillShares = one.isOnReserve && !one.isOut;
+  const stillBesideOwn = one.isOnReserve && !one.isOut;
   return clauses(
     `it ${lasts ? 'has been' : 'was'} ${stateText(one)} ${amount}${lasts && times > 1 ? ', and still is' : ''}` +
       becauseText(one, 'its'),
     callersText(one, 'its', true),
-    one.outages > 0 && (stillShares || one.shared >= MENTIONED_MIN_MS) &&
-      `it ${stillShares ? 'has also been' : 'was also'} on ${reserveText(one)} for ${lengthText(one.shared)}, ` +
-      'while too few of its own instances worked',
+    one.outages > 0 && (stillBesideOwn || one.besideOwn >= MENTIONED_MIN_MS) &&
+      `it ${stillBesideOwn ? 'has also been' : 'was also'} on ${reserveText(one)} for ${lengthText(one.besideOwn)}, ` +
+      'while too few of its own instances could take calls',
     one.lostReserve && LOST_RESERVE,
     one.abandonedAs && `no instance returned, and it was ${one.abandonedAs}`);
 }
@@ -100,9 +104,9 @@ export const failbackText = (downtime) => `its own instances have taken over fro
 export function sumOf(parts) {
   const sum = { ...parts[0], causes: parts.flatMap(({ causes }) => causes),
     reserves: parts.flatMap(({ reserves }) => reserves), lostSilent: parts.some(({ lostSilent }) => lostSilent) };
-  for (const name of /** @type {const} */ (['out', 'onReserve', 'onSilent', 'unserved', 'shared'])) {
-    sum[name] = parts.reduce((total, one) => total + one[name], 0);
-  }
+  const summed =
+    /** @type {const} */ (['outages', 'failovers', 'out', 'onReserve', 'onSilent', 'unserved', 'besideOwn']);
+  for (const name of summed) sum[name] = parts.reduce((total, one) => total + one[name], 0);
   return sum;
 }
 

@@ -27,7 +27,7 @@ const LENGTH_AGE_MAX_MS = 5000; // how old the length of an outage may be that s
  * @property {number} next
  * @property {number | null} previous where the older events begin that are not loaded
  * @property {TimedEvent[]} events ordered by time
- * @property {TimedEvent[]} earlier those of outages before the range
+ * @property {TimedEvent[]} earlier those of outages before the range, or before the node's own record
  * @property {boolean} withReserves whether the episodes and the strips include the instances that are reserves
  * @property {number} summedAt when the episodes were made
  * @property {Episode[]} episodes
@@ -108,12 +108,14 @@ export async function loadHistory(scope, range) {
   const hasAged = now() - summedAt > LENGTH_AGE_MAX_MS && episodes.some(({ downtime, open }) => downtime && open);
   if (added.length > 0 || events[0]?.from < recorded || gaps.length !== known?.gaps.length || hasAged ||
     previous !== known.previous) {
-    earlier = [...earlier, ...events.filter((one) => one.from < start && isOutageEvent(one))].slice(-PAGE);
-    events = [...events, ...added].filter(({ from }) => from >= recorded).sort((a, b) => a.number - b.number);
+    events = [...events, ...added];
+    earlier = [...earlier, ...events.filter((one) => one.from < recorded && isOutageEvent(one))]
+      .sort((a, b) => byTime(a, b) || a.number - b.number).slice(-PAGE);
+    events = events.filter(({ from }) => from >= recorded).sort((a, b) => a.number - b.number);
     if (events.length > EVENTS_MAX) previous = events[events.length - EVENTS_MAX].number;
     events = events.slice(-EVENTS_MAX).sort((a, b) => a.from - b.from);
     // Among events that are not loaded, an earlier outage may have ended.
-    const told = [...previous || recorded > start ? [] : earlier, ...events];
+    const told = [...previous ? [] : earlier, ...events];
     episodes = episodesOf(told.filter(({ reserve }) => withReserves || !reserve), gaps, recorded);
     [summary, summedAt] = [summaryOf(episodes), now()];
   }

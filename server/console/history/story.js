@@ -9,6 +9,7 @@ import { clock, count, now, stopped } from '../lib/text.js';
 import { UNREADABLE } from '../parts/events.js';
 import { icon } from '../parts/icons.js';
 import { link, note, outsideLink } from '../parts/layout.js';
+import { isOutage } from './bursts.js';
 import { isUnplanned } from './downtime.js';
 import { credible } from './gaps.js';
 import { RANGES } from './load.js';
@@ -35,8 +36,8 @@ const KINDS = {
 /** @param {string} text */
 const capitalized = (text) => text[0].toUpperCase() + text.slice(1);
 
-/** @param {Episode} episode @param {string} range @param {boolean} parted whether problems come first */
-function entry({ from, until, kind, subject, text, path, problem, broken, open, downtime }, range, parted) {
+/** @param {Episode} episode @param {string} range */
+function entry({ from, until, kind, subject, text, path, problem, broken, open, downtime }, range) {
   const [usual, shape] = KINDS[kind] ?? ['quiet', kind === 'deregistered' ? 'removed' : 'added'];
   let tone = broken ? 'bad' : problem && usual === 'paused' ? 'warn' : usual;
   if (downtime && tone === 'bad' && !(downtime.outages > 0 && isUnplanned(downtime))) tone = 'warn';
@@ -47,14 +48,24 @@ function entry({ from, until, kind, subject, text, path, problem, broken, open, 
     ? href(['events'], { since: start, until: end })
     : href(path, path.length > 1 ? { range, from: start, until: end } : {});
   const key = `${from} ${kind} ${subject} ${problem}`;
-  return h(`li.${tone}`, { key, class: parted && (problem ? 'problem' : 'routine') },
+  return h(`li.${tone}`, { key },
     h('time', null, clock(from)),
     h('span.mark', null, icon(shape)),
     h('div', null,
       h('p.lead', null, h('b', null, kind === 'late' ? 'Not responding' : capitalized(kind)), ' ',
         link(target, subject),
-        (lasts || until - from >= 1000) && h('span.port', null, ` until ${lasts ? 'now' : clock(until)}`)),
+        (lasts || until - from >= 1000) &&
+          h('span.port', null, lasts ? ' · ongoing' : ` · ${clock(from)} to ${clock(until)}`)),
       h('p.why', { class: downtime && problem && 'outage' }, stopped(text.replace(FIRST_WORD, capitalized)))));
+}
+
+/** @param {Episode} line */
+const groupOf = (line) => (isOutage(line) ? 'Outages and failovers' : line.problem ? 'Problems' : 'Routine');
+
+/** @param {Episode[]} lines of a summary, in which those of a group are together @param {string} range */
+function labelledGroups(lines, range) {
+  return [...new Set(lines.map(groupOf))].map((label) => [h('h3', { key: label }, label),
+    h('ol', { key: `list ${label}` }, lines.filter((one) => groupOf(one) === label).map((one) => entry(one, range)))]);
 }
 
 /** @param {History} history */
@@ -96,9 +107,10 @@ export function story(history) {
   const hidesReserves = !history.withReserves && history.events.some(({ reserve }) => reserve);
   const nothing = view === 'problems' ? 'No problem is recorded'
     : gaps || previous ? 'Nothing is recorded'
-      : `${hidesReserves ? 'No own instance' : 'Nothing'} has come, failed or left`;
+      : hidesReserves ? 'No own instance has come, failed or left' : 'Nothing has come, failed or left';
   return [
-    shown.length > 0 && h('ol.story', null, shown.map((one) => entry(one, range, view !== 'all'))),
+    shown.length > 0 && h('div.story', null,
+      view === 'all' ? h('ol', null, shown.map((one) => entry(one, range))) : labelledGroups(shown, range)),
     note(offered === summary
       ? [moreProblems > 0 && offer('problems', `Show ${count(moreProblems, 'more problem')}`),
         shown.length < episodes.length && offer('all', `Show all ${count(episodes.length, 'episode')}`)]

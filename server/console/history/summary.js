@@ -11,10 +11,14 @@ const LEADING_OUTAGES_MAX = 5; // so many get a line before any other problem do
 
 /** @param {Episode} episode */
 const bringsVersion = ({ kind, previous }) => kind === 'deployment' && Boolean(previous);
-/** @param {Episode} line */
-const partOf = (line) => (isOutage(line) ? 0 : line.problem ? 1 : 2);
 /** @param {Episode[]} group */
 const subjectsOf = (group) => [...new Set(group.map(({ subject }) => subject))];
+
+/** Outages by a failure come before those by a drain, and before partial failovers. @param {Episode} line */
+function partOf({ downtime, problem }) {
+  if (downtime && problem) return downtime.outages > 0 && isUnplanned(downtime) ? 0 : 1;
+  return problem ? 2 : 3;
+}
 
 /** Two episodes of one subject may have the same instances, as a deployment and its rollback do.
  * @param {Episode[]} group */

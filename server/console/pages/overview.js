@@ -86,15 +86,17 @@ function drainVerdict({ drains }) {
 function verdicts(summary, outages, cluster, failing, preserving) {
   const { members, notes, alerts } = cluster;
   const cut = members.filter(({ state }) => state === 'unreachable').length;
+  const isOutOnReserve = outages.onReserve.some(({ outage }) => outage);
   const found = [
     ...outageVerdicts(outages),
     ...alerts.filter((alert) => alert.severity === 'critical' && !isTold(alert, outages))
       .slice(0, 1).map((alert) => ({ ...LOOKS.down, word: alert.summary })),
+    isOutOnReserve && reserveVerdict(summary, outages),
     flappingVerdict(cluster),
     cut > 0 &&
       { ...LOOKS.degraded, word: `${cut} of ${members.length} nodes ${cut === 1 ? 'is' : 'are'} unreachable` },
     failing > 0 && { ...LOOKS.degraded, word: `${some(failing, 'instance', 'is', 'are')} failing` },
-    reserveVerdict(summary, outages),
+    !isOutOnReserve && reserveVerdict(summary, outages),
     drainVerdict(cluster),
   ].filter((one) => one !== false);
   if (found.length > 0) return found;
@@ -167,8 +169,8 @@ export async function overview({ query }) {
             reduced > 0 && h('p.more', null,
               link(href(['services'], { health: 'reduced' }), `${number(reduced)} services are reduced`)))),
       h('div.stack', null,
-        drainsCard(cluster),
         (services.total + reduced > 0 || events.length > 0) && card('History', rangeChips(history), story(history)),
+        drainsCard(cluster),
         card('Nodes', link(href(['nodes']), reachText(members)), h('div.canvas', null, drawing(members))),
         card('Latest events', link(href(['events']), 'All events'),
           timeline(events, { brief: true, partial: history.partial && events.length < ROWS })))),

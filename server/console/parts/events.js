@@ -81,6 +81,8 @@ export function lookOfEvent(event) {
   if (isCrash(event)) return ['bad', 'unreachable', 'Crashed'];
   if (isUnexplained(event) && ['expired', 'unknown'].includes(event.cause)) return ['quiet', 'removed', 'Removed'];
   if (event.finding === 'reserve_lost') return ['bad', 'down', 'Reserve lost'];
+  if (event.cause === 'failover_ended' && event.finding === 'no_own') return ['good', 'added', 'First own instance'];
+  if (event.cause === 'outage_began' && event.began_at) return ['bad', 'down', 'Outage goes on'];
   if (event.cause === 'outage_ended' && event.finding) return ['quiet', 'removed', 'Outage ended'];
   const reported = event.cause === 'changed' && event.new_status === 'DOWN' && event.old_status !== 'DOWN';
   const words = event.cause[0].toUpperCase() + event.cause.slice(1).replaceAll('_', ' ');
@@ -121,7 +123,8 @@ function detailsOf(event, brief) {
       (event.old_status === 'DOWN' ? 'It was down, and its lease ran out. ' : 'No heartbeats. '),
     reason && (drain ? [quoted(reason), '. '] : `${sentence(reason)} `),
     event.served_by && `The reserve ${event.served_by} gets calls. `,
-    event.began_at && [`The ${cause === 'outage_ended' ? 'outage' : 'failover'} began at `, at(event.began_at), '. '],
+    event.began_at &&
+      [cause.startsWith('outage_') ? 'The outage began at ' : 'The failover began at ', at(event.began_at), '. '],
     event.away_since && ['Away since ', at(event.away_since), '. '],
     until && ['Until ', at(until), '. '],
     by ? ['By ', h('b', null, by), node && ` at node ${node}`, '.'] : node && `At node ${node}.`,

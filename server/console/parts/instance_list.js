@@ -126,7 +126,8 @@ function row(list, instance) {
         link(instanceHref(instance), id), ' ', labelsOf(instance, 5)),
       (origin || isReserve(instance)) &&
         h('p.why', null, isReserve(instance) ? 'Reserve' : 'Copy', origin && [' from ', origin]),
-      instance.why.length > 0 && h('p.why', null, whySentences(instance))),
+      instance.why.length > 0 &&
+        h('p.why', null, whySentences(instance, list.query.service ? list.page.services[service] : undefined))),
     cell('Host', endpointOf(instance)),
     cell('Zone', zone && link(href(['instances'], { zone }), zone)),
     cell('Weight', weightText(instance)),

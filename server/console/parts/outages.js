@@ -1,7 +1,8 @@
 // The services that are out or on their reserve, for the overview.
-/** @import {Calls, InstancePage, OwnNode, RegistryEvent, Service, Summary} from '../lib/documents.js' */
+/** @import {InstancePage, OwnNode, RegistryEvent, Service, Summary} from '../lib/documents.js' */
 /** @import {Problem} from './problems.js' */
 import { retireButton } from '../actions/retire.js';
+import { readCallers } from '../calls/problems.js';
 import { instancePath, orNull, read } from '../lib/api.js';
 import { serviceText } from '../lib/names.js';
 import { ownScope } from '../lib/own_instances.js';
@@ -24,8 +25,7 @@ async function countCallers(service) {
   for (const [name, { at }] of counted) if (Date.now() - at > RECOUNT_MS) counted.delete(name);
   const known = counted.get(service);
   if (known) return known.callers;
-  /** @type {Calls | null} */
-  const calls = await read('calls', { service, direction: 'incoming', limit: 1000 }).catch(() => null);
+  const calls = await readCallers(service);
   const names = new Set(calls?.called_by.map((end) => (end.service && !end.guess ? end.service : `/${end.address}`)));
   counted.set(service, { callers: names.size, at: Date.now() });
   return names.size;
@@ -74,7 +74,8 @@ export async function outageItem(service, node) {
   const named = link(serviceHref(name), serviceText(name));
   /** @type {Problem} */
   const head = { ...lookOfService(service), key: name, service: name, title: [named, ` ${outagePhrase(service)}`],
-    outage: true, served: Boolean(failover), down: !service.state };
+    whole: true, out: Boolean(outage) || OUTAGE_STATES.includes(stateOfService(service)),
+    served: Boolean(failover), down: !service.state };
   const lasts = outageSentences(service);
   if (service.instances === 0) {
     return { ...head, title: [named, ' has no instances left'], aside: retireButton('service', name),
@@ -93,7 +94,7 @@ export async function outageItem(service, node) {
     ...head,
     host: example?.address,
     text: [lasts, (several || !explains) && [serviceSentence(service, await countStates(counts, scope)), ' '],
-      explains && [several && 'For example ', link(instanceHref(example), example.id), ': ', whySentences(example),
-        whole && patienceSentence({ ...example, ...whole }, node)]],
+      explains && [several && 'For example ', link(instanceHref(example), example.id), ': ',
+        whySentences(example, service), whole && patienceSentence({ ...example, ...whole }, node)]],
   };
 }

@@ -24,9 +24,10 @@ const HOSTS = 3;
 const ALERTS_OF_SERVICES =
   ['MusterChecksTimeOut', 'MusterServiceMostlySilent', 'MusterServiceFailedOver', 'MusterServiceOnReserve'];
 
-/** @typedef {Item & {service?: string, host?: string | null, outage?: boolean, served?: boolean, down?: boolean,
- *   preserves?: boolean, flaps?: boolean, forgotten?: boolean}} Problem `outage`: it is about a whole service, which
- *   is `served` if its reserve gets calls, and `down` if callers find no instance that renews. */
+/** @typedef {Item & {service?: string, host?: string | null, whole?: boolean, out?: boolean, served?: boolean,
+ *   down?: boolean, preserves?: boolean, flaps?: boolean, forgotten?: boolean}} Problem `whole`: it is about a whole
+ *   service, which is `out` if no own instance works, `served` if its reserve gets calls, and `down` if callers find no
+ *   instance that renews. */
 
 /** @param {Instance} instance @returns {Item} */
 function instanceItem(instance) {
@@ -147,7 +148,7 @@ export async function loadProblems({ summary, outages, failing, scopes, cluster 
   ]);
   // A service whose only instance flaps is down half of the time. Its item then tells of the flapping too.
   for (const item of flaps) {
-    merge(problems, { ...item, flaps: true }, ({ outage, service }) => outage && service === item.service);
+    merge(problems, { ...item, flaps: true }, ({ whole, service }) => whole && service === item.service);
   }
   problems.push(...forgottenHosts(cluster.drains).map((host) => ({ ...drainItem(host), forgotten: true })));
   for (const host of overdue) {
@@ -168,7 +169,8 @@ export async function loadProblems({ summary, outages, failing, scopes, cluster 
       ? (icon === 'host' && host === note.host) || (service && service === note.only_service)
       : service === note.service));
   }
-  const rank = (/** @type {Problem} */ one) => (one.tone === 'bad' ? 2 : Number(Boolean(one.flaps || one.forgotten)));
+  const rank = (/** @type {Problem} */ { out, tone, flaps: isFlapping, forgotten }) =>
+    (tone === 'bad' ? 3 : out ? 2 : Number(Boolean(isFlapping || forgotten)));
   problems.sort((a, b) => rank(b) - rank(a));
   await addCallers(problems);
   return { problems, cutShort: failing.next !== null || groups.length > ROWS };

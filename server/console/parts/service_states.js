@@ -1,6 +1,7 @@
 // How the state of a whole service looks, and its sentences. client/cli/service_rows.hpp has the same words.
 /** @import {Service, ServiceState, States, Summary} from '../lib/documents.js' */
 import { h } from '../lib/dom.js';
+import { OUTAGE_CAUSE_WORDS } from '../lib/outage_causes.js';
 import { hasReserveApart } from '../lib/own_instances.js';
 import { at, duration, moment, now } from '../lib/text.js';
 import { badge } from './layout.js';
@@ -11,18 +12,6 @@ export const SERVICE_STATES =
   ['down', 'gone', 'not_responding', 'failed_over', 'degraded', 'on_reserve', 'reduced', 'ok', 'ended'];
 /** In these, no own instance works. A failed deployment leaves a service that has ended. */
 export const OUTAGE_STATES = ['down', 'gone', 'not_responding', 'failed_over', 'ended'];
-
-/** @type {Record<string, string>} by the cause of an outage */
-const WHY_ON_RESERVE = {
-  failed: 'its own instances have failed',
-  evicted: 'its own instances were evicted',
-  no_response: 'its own instances are not responding',
-  preserved: 'its own instances have stopped renewing',
-  reported_down: 'its own instances report DOWN',
-  drained: 'its own instances are drained or out of service',
-  deregistered: 'its own instances were deregistered',
-  starting: 'its own instances are starting',
-};
 
 /** @param {ServiceState} service */
 export const stateOfService = ({ state, health }) => state ?? health;
@@ -55,10 +44,16 @@ export function outageSentences({ outage, failover, own, gone_since: gone }) {
     ['It has been ', h('b', null, `out for ${duration(now() - Date.parse(outage.since))}`),
       ', since ', at(outage.since), '. '];
   if (!failover) return lasts;
-  const why = outage ? WHY_ON_RESERVE[outage.cause] ?? 'none of its own instances works'
-    : own?.instances ? 'too few of its own instances work' : 'it has no own instance here';
-  return [lasts, 'Its reserve (', h('b', null, failover.served_by), ') ',
-    outage ? 'serves its callers' : ['has served its callers since ', moment(failover.since)], `, because ${why}. `];
+  const reserve = ['Its reserve (', h('b', null, failover.served_by), ')'];
+  if (outage) {
+    const words = OUTAGE_CAUSE_WORDS[outage.cause];
+    const why = words ? `its own instances ${words.present}` : 'none of its own instances works';
+    return [lasts, reserve, ` serves its callers, because ${why}. `];
+  }
+  const since = moment(failover.since);
+  return own?.instances
+    ? [reserve, ' has been in use since ', since, ', because too few of its own instances can take calls. ']
+    : [reserve, ' has served its callers since ', since, ', because it has no own instance here. '];
 }
 
 /** @param {ServiceState} service @param {States} states of its own instances */

@@ -80,8 +80,8 @@ export function patienceSentence({ check, lease, why }, own) {
   const limit = Number(own.config?.['self_preservation.preserve_max_infrastructure_s']?.value);
   const end = Date.parse(why.find(({ cause }) => cause === 'late')?.since ?? '') + limit * 1000;
   return check && end > now()
-    ? [' Too few other instances work, so that lasts until ', moment(new Date(end).toISOString()), '.']
-    : ' Too few other instances work.';
+    ? [' Because too few other instances work, it stays UP until ', moment(new Date(end).toISOString()), '.']
+    : ' It stays UP because too few other instances work.';
 }
 
 /** Whether muster-sync has written it, so that it reports the status of its original. @param {string} id */
@@ -133,7 +133,7 @@ export function whySentence(instance, { cause, since, by }) {
         'If it is dead, deregister it; callers then find none unless another instance is UP. ',
         'If it still runs, register it again.'];
     case 'late':
-      if (instance.check) return ['Its check has timed out', from, '.', called];
+      if (instance.check) return [since ? 'Its check has timed out' : 'Its check times out', from, '.', called];
       return ['Its heartbeat is overdue', from, ` at ${node}, which expects one every ${interval}.`, called];
     case 'preserved':
       return ['It has been preserved', from,
@@ -147,9 +147,12 @@ export function whySentence(instance, { cause, since, by }) {
 /** The lease of an unreachable instance is late too, which tells nothing more. @param {Instance} instance */
 export const causesOf = ({ why, unreachable }) => why.filter(({ cause }) => !(unreachable && cause === 'late'));
 
-/** @param {Instance} instance */
-export const whySentences = (instance) =>
-  causesOf(instance).map((why, index) => [index > 0 && ' ', whySentence(instance, why)]);
+/** @param {Instance} instance @param {import('../lib/documents.js').ServiceState} [service] if the page says since
+ *   when that is out. A check's first timeout is a little earlier, and a second time would only confuse. */
+export const whySentences = (instance, service) => causesOf(instance).map((why, index) => {
+  const isTimed = service?.state === 'not_responding' && why.cause === 'late';
+  return [index > 0 && ' ', whySentence(instance, isTimed ? { ...why, since: null } : why)];
+});
 
 /** "2 down, 1 drained", or "" if all is well. @param {States} states */
 export const troubleText = (states) => Object.keys(STATES).filter((state) => state !== 'up' && states[state] > 0)

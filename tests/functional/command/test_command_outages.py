@@ -1,9 +1,12 @@
 #!/usr/bin/env python3
 """Goal: commands mean a service's own instances, call a state by one name, and give advice that can be pasted.
 Method: runs the CLI against real nodes, whose services have standbys and fail in different ways."""
+import http.server
+import json
 import re
 import shlex
 import sys
+import threading
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -17,6 +20,50 @@ from muster_command import CommandTest, binary, path, register, url
 
 RESERVE = {"muster-reserve": "true"}
 NOW = ("--timeout", "0s")
+
+
+class WithoutNewFields(http.server.BaseHTTPRequestHandler):
+    """Passes reads on to `server.node`, and leaves out what a node of 0.6.0 does not tell about a service."""
+
+    def do_GET(self) -> None:
+        def stripped(one: dict) -> dict:
+            new = {"own", "outage", "failover", "state", "not_responding", "service_states"}
+            return {name: value for name, value in one.items() if name not in new or "instances" not in one}
+        reply = self.server.node.get(self.path)
+        body = json.dumps(json.loads(reply.raw, object_hook=stripped)).encode()
+        self.send_response_only(reply.status)
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+
+class TwoNodes(CommandTest):
+    def test_the_history_lacks_nothing_after_a_crash_and_has_an_outage_whole_after_an_empty_start(self) -> None:
+        first, second = nodes = self.enterContext(cluster.Cluster(2))
+        register(first, "shop", "own")
+        nodes.wait_equal()
+        second.crash()
+        first.wait_for_log("warning .*isolated")
+        register(first, "shop", "own", status="DOWN")
+        second.restart()
+        nodes.wait_linked()
+        first.wait_for_log("no longer isolated")
+        outages = []
+        for node in nodes:
+            found = self.json("history", "--nodes", url(node))
+            self.assertEqual(found["gaps"], [])
+            self.assertEqual([one["subject"] for one in found["episodes"] if one["kind"] == "node lost"],
+                             [second.address])
+            outages += [one["from"] for one in found["episodes"] if one["kind"] == "outage"]
+        self.assertEqual(outages, outages[:1] * 2)
+        second.stop()
+        second.restart(wipe=True)
+
+        def check() -> None:
+            found = self.json("history", "--nodes", url(second))
+            self.assertEqual([(one["from"] < found["since"], one["times"]) for one in found["episodes"]
+                              if one["kind"] == "outage"], [(True, 1)])
+        self.soon(check)
 
 
 class Waiting(CommandTest):
@@ -83,7 +130,7 @@ class OneNode(CommandTest):
     def test_a_reserve_that_gets_calls_does_not_excuse_the_loss_of_the_last_own_instance(self) -> None:
         register(self.node, "shop", "own")
         register(self.node, "shop", "spare", metadata={"muster-reserve-below": "2", **RESERVE})
-        self.assertIn("serves its callers, because too few of its own instances work",
+        self.assertIn("its reserve (spare) is in use, because too few of its own instances can take calls",
                       self.muster("why", "shop").stdout)
         for words in (("drain", "shop", "own", "--reason", "x"), ("cancel", "shop", "own"),
                       ("weight", "shop", "own", "0")):
@@ -112,13 +159,38 @@ class OneNode(CommandTest):
                          r"instances report DOWN\nInstance +pay own")
         self.assertIn("1 down, 1 not responding, 1 failed over, 2 ok", self.muster("status").stdout)
         for command in ("status", "services"):
-            shown = self.on_terminal(command)
-            self.assertRegex(shown, r"(?s)\ndb +not responding .*\npay +failed over ")
-            self.assertNotRegex(shown, "late|degraded")
-            self.assertRegex(self.muster(command).stdout, r"\ndb +degraded .*not responding")
+            for shown in (self.on_terminal(command), self.muster(command).stdout):
+                self.assertRegex(shown, r"(?s)\ndb +not responding .*\npay +failed over ")
+                self.assertNotRegex(shown, "late|degraded")
+        register(self.node, "cart", "other", status="DOWN")
+        self.assertEqual(re.findall(r"\n(\w+) ", self.muster("services").stdout),
+                         ["mail", "db", "pay", "cart", "orders"])
         self.assertRegex(self.muster("instances", "db").stdout, "UP +not responding")
         self.assertRegex(self.on_terminal("instances", "orders"), r"(?s)VERSION.* 2\.4\.1 +UP")
         self.assertNotIn("VERSION", self.muster("instances", "orders").stdout)
+
+    def test_a_first_own_instance_is_no_failback_but_a_return_after_a_retirement_is(self) -> None:
+        def kinds() -> list[str]:
+            return [one["kind"] for one in self.json("history")["episodes"] if "served_by" in one]
+        register(self.node, "shop", "spare", metadata=RESERVE)
+        register(self.node, "shop", "own")
+        self.assertEqual(kinds(), [])
+        self.node.delete(path("shop", "own"))
+        self.muster("retire", "shop")
+        self.soon(lambda: self.assertIn("it was retired", self.muster("history").stdout))
+        register(self.node, "shop", "new")
+        self.assertEqual(kinds(), ["failover", "failback"])
+
+    def test_no_cause_is_guessed_for_a_node_of_0_6(self) -> None:
+        old = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), WithoutNewFields))
+        old.node = self.node
+        threading.Thread(target=old.serve_forever, args=(0.01,), daemon=True).start()
+        self.addCleanup(old.shutdown)
+        self.nodes = f"http://127.0.0.1:{old.server_port}"
+        register(self.node, "abroad", "spare", metadata=RESERVE)
+        for words in (("status",), ("why", "abroad")):
+            self.assertRegex(self.muster(*words).stdout, "on reserve: its reserve gets calls\n")
+        self.assertRegex(self.muster("services").stdout, "abroad +on reserve")
 
     def test_the_advice_for_a_drained_host_ends_the_endless_drains_and_no_others(self) -> None:
         for service in ("a", "b", "c"):

@@ -73,6 +73,12 @@ class BothReaders:
             "outage s: it has been out for 25h, because its instances failed; nobody has served its callers",
             f"outage t: it was out for 13h, because its instances failed; {NOBODY}"])
 
+    def test_a_node_that_has_started_empty_tells_the_outages_that_still_lasted_then(self):
+        self.serve([*outage(-50, -40, service="over"), began(-13 * 3600, service="old"), *failover(-20, 10),
+                    ended(3600, -13 * 3600, service="old")])
+        self.assertEqual([line.partition(", because")[0] for line in lines_of(self.history()["summary"])][:-1],
+                         ["outage old: it was out for 14h", "failover s: it was out for 30s"])
+
     def test_a_node_of_0_6_has_no_outages_but_all_else(self):
         node = self.serve([*blips(0), event(9, None, "drained", None, None, absent_id="b")], kept_since=at(-AHEAD))
         node.is_of_0_6 = True
@@ -203,6 +209,34 @@ class Command(BothReaders, CommandTest):
         self.assertEqual([line.partition(":")[0] for line in lines_of(found["episodes"])],
                          ["node lost n1", "crashed s", "outage s", "crashed t"])
         self.assertEqual((found["gaps"], found["filled"]), ([], [{**gap(100, 200, "isolated"), "url": peer.url}]))
+
+    def test_the_absence_of_one_of_two_nodes_is_no_gap_at_either(self):
+        away = [histories.node(103, "n2", "unreachable", 99), histories.node(201, "n2", "back")]
+        first = self.enterContext(EventNode([*away, *blips(120)], [gap(99, 201, "isolated")]))
+        second = self.enterContext(EventNode(name="n2", peers=[first.url]))
+        first.peers, first.expected, second.expected = [second.url], 1, 1
+        for reason in "stopped", "ended", "paused":
+            second.gaps = [gap(100, 200, reason)]
+            for node, lines in (first, ["node lost n2", "crashed s"]), (second, ["crashed s"]):
+                found = self.history("--nodes", node.url)
+                self.assertEqual(([line.partition(":")[0] for line in lines_of(found["episodes"])], found["gaps"]),
+                                 (lines, []))
+        second.gaps = [gap(150, 200)]
+        self.assertEqual(self.history("--nodes", first.url)["gaps"], [gap(99, 150, "isolated")])
+        second.gaps = [gap(100, 200, "isolated")]
+        self.assertEqual(self.history("--nodes", first.url)["gaps"], first.gaps, "they were cut off from each other")
+        second.gaps, first.expected = [gap(99, 201)], 2
+        self.assertEqual(self.history("--nodes", first.url)["gaps"], first.gaps, "a third node may have run")
+
+    def test_a_node_that_was_cut_off_is_the_last_choice_to_fill_a_gap(self):
+        cut_off = self.enterContext(EventNode([], [gap(100, 200, "isolated")], name="n2"))
+        whole = self.enterContext(EventNode(blips(120), name="n3"))
+        self.serve([], [gap(100, 200)], peers=[cut_off.url, whole.url])
+        self.assertEqual(self.history()["filled"], [{**gap(100, 200), "url": whole.url}])
+
+    def test_the_first_own_instance_is_no_failback_among_the_events(self):
+        self.serve([ended(0, None, "no_own", what="failover")])
+        self.assertRegex(self.muster("events").stdout, "first own instance +s")
 
     def test_a_young_cluster_lacks_nothing_unless_a_node_cannot_be_asked(self):
         nodes = [self.enterContext(EventNode([comes(0, "a")], name=name)).url for name in ("n1", "n2")]

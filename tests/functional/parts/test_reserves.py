@@ -124,7 +124,8 @@ class Reserves(CommandTest):
         self.assertEqual(self.node.get("/v1/summary").json()["health"]["ok"], 1)
         self.assertIn("idle reserve", self.muster("why", "shop", ABROAD).stdout)
         self.node.delete(own)
-        self.assertRegex(self.muster("status").stdout, r"(?s)MusterServiceOnReserve.*shop +ok +0/0 +on reserve since")
+        self.assertRegex(self.muster("status").stdout,
+                         r"(?s)MusterServiceOnReserve.*shop +on reserve +0/0 +on reserve since")
         [event] = self.node.get("/v1/events?service=shop&cause=changed").json()["events"]
         self.assertEqual((event["new_status"], event.get("finding")), ("UP", None))
 
