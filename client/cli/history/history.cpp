@@ -41,7 +41,7 @@ Document document_of(const Episode& one, const Texts& texts) {
   };
   return named.with("times", Document::whole(downtime.times()))
       .with("seconds", seconds(downtime.length()))
-      .with("reserve_seconds", seconds(downtime.on_reserve + downtime.shared))
+      .with("reserve_seconds", seconds(downtime.on_reserve + downtime.beside_own))
       .with("cause", downtime.causes.empty() ? Document() : Document(std::string(downtime.causes.back())))
       .with("open", Document::boolean(one.is_open));
 }
@@ -95,12 +95,15 @@ std::string closing_line(const Arguments& arguments, const std::string& node, co
                          bool has_left_reserves_out) {
   const bool is_whole =
       coverage.shortfall != Coverage::Shortfall::unreadable && std::ranges::none_of(coverage.gaps, is_notable);
-  std::string start = "This is what has happened";
-  if (is_empty && arguments.has("--problems")) {
+  std::string start = "No instance or node has come, failed or left";
+  if (!is_empty) {
+    start = "This is what has happened";
+  } else if (arguments.has("--problems")) {
     start = "No problem is recorded";
-  } else if (is_empty) {
-    start = has_left_reserves_out ? "No own instance or node" : "No instance or node";
-    start = is_whole ? start + " has come, failed or left" : "Nothing is recorded";
+  } else if (!is_whole) {
+    start = "Nothing is recorded";
+  } else if (has_left_reserves_out) {
+    start = "No own instance or node has come, failed or left";
   }
   std::set<std::string> others;
   for (const Filled& one : coverage.filled)
@@ -182,8 +185,7 @@ Command history_command() {
       .description =
           "Sums up the events on one screen, in local time. Problems come first, such as outages, failovers, "
           "crash loops, lost nodes and drains without an end. Deployments and other routine follow. Where the node "
-          "was away, "
-          "the events of another node fill the gap. `muster events` has the single events.",
+          "was away, the events of another node fill the gap. `muster events` has the single events.",
       .parameters = {{.name = "SERVICE", .help = "Only this service"},
                      {.name = "--since",
                       .value = "TIME",
