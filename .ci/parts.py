@@ -227,7 +227,7 @@ WHOLE_SYSTEM = [
           subject=("proto/model/", "server/app/events/", "server/api/v1/event_", "tests/compatibility/later/")),
     test("console", "console", cli, subject=("server/console/", "tests/console/", "docs/guides/proxy.md"),
          reads=(*FUNCTIONAL, *DEMO, "tests/bench/*.py")),
-    test("night", "night", cli, reads=(*FUNCTIONAL, *DEMO, "tests/console/", "tests/bench/*.py"),
+    test("night", "night", cli, sync, reads=(*FUNCTIONAL, *DEMO, "tests/console/", "tests/bench/*.py"),
          subject=("server/console/history/", "client/cli/history/", "server/app/events/", "tests/console/night.py")),
     test("demo", "demo", *release, subject=("server/console/", *DEMO), reads=(*FUNCTIONAL, *MANUAL, "deploy/*/*.md")),
     test("helm", "helm", cli, reads=(*FUNCTIONAL, *RECORDINGS, "tests/interop/spring/"),
