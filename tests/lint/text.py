@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks white space, lists in Markdown, the length of functions, markers of unfinished work, and paths of one machine."""
+"""Checks white space, joined lines in Markdown, the length of functions, markers of unfinished work, and paths of one machine."""
 import ast
 import re
 import sys
@@ -12,7 +12,7 @@ FUNCTION_LINES_MAX = 70
 MARKERS = re.compile(r"\b(?:TO" r"DO|FIX" r"ME|X" r"XX|HA" r"CK)\b")
 FOREIGN_PATHS = re.compile(r"(?:\.\./sha" r"red\b|(?<![\w.-])/wo" r"rk/|/tmp/[A-Za-z])")
 TABS_ALLOWED = (".go", ".mod", ".sum", "Makefile", ".md")  # Go code has tabs, also in Markdown files
-JOINED_LIST_ITEM = re.compile(r"^[^|].*[.:)] \* [A-Z*`]")
+JOINED_LINES = re.compile(r"^[^|].*[.:)] \* [A-Z*`]|\| \|---")
 BINARY = (".png", ".ico", ".gz", ".woff2", ".jar")
 
 
@@ -29,8 +29,8 @@ def findings(path, text):
             yield f"{path}:{number}: a marker of unfinished work; finish it, or remove the marker"
         if FOREIGN_PATHS.search(line):
             yield f"{path}:{number}: a path that exists on one machine only"
-        if path.endswith(".md") and JOINED_LIST_ITEM.search(line):
-            yield f"{path}:{number}: a list item begins in the middle of the line"
+        if path.endswith(".md") and JOINED_LINES.search(line):
+            yield f"{path}:{number}: a list item or a table row begins in the middle of the line"
     for line, name, length in functions(path, text):
         if length > FUNCTION_LINES_MAX:
             yield f"{path}:{line}: {name} has {length} lines; a function has at most {FUNCTION_LINES_MAX}"

@@ -95,7 +95,7 @@ def each_run(runs):
 
 
 def for_page(runs):
-    counts = ", ".join(f"{title} {len(own)}" for title, own in by_system(runs).items())
+    counts = ", ".join(f"{len(own)} with {title}" for title, own in by_system(runs).items())
     machines = " and ".join(sorted({run["machine"] for run in runs}))
     source = f"Medians of runs of {runs[0]['seconds']} s ({counts}), on {machines}."
     return "\n\n".join(filter(None, [main_table(runs), ratios(runs), source]))
