@@ -72,8 +72,7 @@ std::string state_text(const Document& service) {
   const std::string state = state_of_service(service);
   if (service["health"].is(state)) return "";
   const Document failover = service["failover"];
-  const std::string head =
-      joined({state, since_text((service["outage"] ? service["outage"] : failover)["since"])}, " ");
+  std::string head = joined({state, since_text((service["outage"] ? service["outage"] : failover)["since"])}, " ");
   if (service["state"].is("not_responding")) return head;
   return head + ": " + reserve_clause(service);
 }

@@ -21,7 +21,7 @@ constexpr std::size_t screen_lines = 18;
 
 Document document_of(const Episode& one, const Texts& texts) {
   const auto text_or_null = [&](Text text) { return text == Text::none ? Document() : Document(texts[text]); };
-  const Document common = Document::object(
+  Document common = Document::object(
       {{"from", time_text(one.from)},
        {"until", time_text(one.until)},
        {"kind", std::string(one.kind)},
@@ -33,8 +33,7 @@ Document document_of(const Episode& one, const Texts& texts) {
        {"previous_version", text_or_null(one.version == Text::none ? Text::none : one.previous_version)}});
   if (!one.downtime) return common;
   const Downtime& downtime = *one.downtime;
-  const Document named =
-      common.with("served_by", downtime.reserves.empty() ? Document() : Document(served_by(downtime)));
+  Document named = common.with("served_by", downtime.reserves.empty() ? Document() : Document(served_by(downtime)));
   if (one.kind == "failback") return named;
   const auto seconds = [](Downtime::Length length) {
     return Document::whole(std::chrono::round<std::chrono::seconds>(length).count());

@@ -33,7 +33,8 @@ std::string call_ends_text(const Document& ends, const std::vector<Document>& tr
   std::map<std::string, std::string> marks;
   for (const Document& service : troubled) marks[service["name"].text()] = " (" + trouble_of(service) + ")";
   std::vector<Document> ordered = ends.items();
-  std::ranges::stable_partition(ordered, [&](const Document& end) { return marks.contains(end["service"].text()); });
+  std::stable_partition(ordered.begin(), ordered.end(),
+                        [&](const Document& end) { return marks.contains(end["service"].text()); });
   std::vector<std::string> named, guessed, addresses;
   for (const Document& end : ordered) {
     const std::string name = end["service"].text();

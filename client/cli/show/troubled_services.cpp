@@ -99,7 +99,7 @@ std::vector<Document> services_to_show(Session& session, const Document& status)
     else if (!has_troubled_health(service))
       services.push_back(service.with("why", flapping_of_service(status["flapping"], service)));
   }
-  std::ranges::stable_partition(services, is_out);
+  std::stable_partition(services.begin(), services.end(), is_out);
   return services;
 }
 
