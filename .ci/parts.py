@@ -74,8 +74,8 @@ def suite(name: str, words: str, *needs: Part, subject: tuple[str, ...] = (), re
 
 
 def interop(name: str, subject: tuple[str, ...], *needs: Part, reads: tuple[str, ...] = (),
-            stage: Stage = Stage.RUN) -> Part:
-    return test(name, f"interop {name}", cli, *needs, subject=subject, stage=stage,
+            pace: Pace = Pace.WAITS, stage: Stage = Stage.RUN) -> Part:
+    return test(name, f"interop {name}", cli, *needs, subject=subject, pace=pace, stage=stage,
                 reads=("tests/interop/run", "tests/interop/*/needs.sh", *reads))
 
 
@@ -185,7 +185,8 @@ REAL_PROGRAMS = [
     interop("newest-openssl", ("server/net/tls/", "server/net/checks/", "tests/interop/newest/")),
     interop("newest-spring", (*STARTER, "tests/interop/newest/"),
             reads=(*EUREKA, "client/testdata/", "docs/clients/*.md")),
-    *(interop(f"{prefix}spring-balancer", (*SPRING_BALANCER, *more),
+    # They count calls that time out, and a caller that has just started needs a whole core to avoid that.
+    *(interop(f"{prefix}spring-balancer", (*SPRING_BALANCER, *more), pace=Pace.ALONE,
               reads=("client/spring/", "client/testdata/", "tests/interop/nacos/pom.xml", "docs/clients/spring.md"))
       for prefix, more in (("", ()), ("newest-", ("tests/interop/newest/",)))),
     interop("dns", (*CORE, "proto/dns/", "server/api/dns/", "server/net/dns/", "server/parts/dns/",
