@@ -49,6 +49,9 @@ def real_network(value):
     return "2001:db8::/32" if re.fullmatch(r"[0-9A-Fa-f]*:[0-9A-Fa-f:.]+/[0-9]{1,3}", str(value)) else value
 
 
+PAGED_OPERATIONS = ("listServices", "searchInstances", "listHosts")
+
+
 def fit_page(query):
     """A cursor comes from an earlier page, a page cannot wait, and `q` is limited in words and bytes."""
     if isinstance(query.get("after"), str):
@@ -78,7 +81,7 @@ def before_call(context, case, kwargs):
     """If a body repeats the names of its path, they must be the same. OpenAPI cannot express this."""
     if case.query and "address" in case.query:
         case.query["address"] = real_network(case.query["address"])
-    if case.query and case.operation.definition.raw.get("operationId") in ("listServices", "searchInstances"):
+    if case.query and case.operation.definition.raw.get("operationId") in PAGED_OPERATIONS:
         fit_page(case.query)
     if (case.query and case.operation.definition.raw.get("operationId") == "orphanedOverrides"
             and case.query.keys() & {"host", "address"} and case.meta and case.meta.generation.mode.is_positive):
