@@ -153,8 +153,17 @@ class Scenario:
             self.registered_after_a_404(driver, mark)
         self.find_each_other("UP")
 
+    def finish_fetches(self):
+        """A client shows a delta's changes at once, and may then still fetch the whole registry because of them."""
+        marks = {driver: driver.tap.mark() for driver in self.drivers if driver.deltas}
+        for driver, mark in marks.items():
+            def check(driver=driver, mark=mark):
+                return None if any("/delta" in line[1] for line in driver.tap.since(mark)) else "no further delta"
+            self.expect(f"{driver.name} fetches another delta", check)
+
     def follow_changes(self):
         self.print_step("a guest comes and goes: clients that fetch deltas follow, and never need the whole registry")
+        self.finish_fetches()
         marks = {driver: driver.tap.mark() for driver in self.drivers}
         # Two guests leave one after the other: some clients handle the last instance of a service differently.
         for name in ("one", "two"):
