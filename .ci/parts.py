@@ -156,7 +156,9 @@ SANITIZERS = [
 
 REAL_PROGRAMS = [
     *(interop(name, EUREKA) for name in ("late-readers", "repairs", "short-deltas", "python-refusals", "steeltoe")),
-    *(interop(name, (*EUREKA, *REPLICATION)) for name in ("cluster", "cut-off")),
+    interop("cluster", (*EUREKA, *REPLICATION)),
+    # Its clients share an address, so the node tells their retries apart only if they come promptly.
+    interop("cut-off", (*EUREKA, *REPLICATION), pace=Pace.ALONE),
     interop("crash", (*EUREKA, *PROBES)),
     interop("silent-hosts", (*EUREKA, *NACOS, *CONSUL, *PROBES, *HTTP, *REPLICATION, "tests/interop/silent_hosts/"),
             reads=("tests/cluster/world.py",)),
