@@ -70,7 +70,7 @@ class Guide(PodsTest):
         self.shell(*blocks("Add tags, metadata, a weight and a zone"))
         self.shows(lambda one: (one["address"], one["metadata"].get("weight"), one["metadata"].get("version")),
                    (A, None, None), (B, "10", "2"), service="web.shop")
-        name = re.search(r"In DNS it is `(.*?)`", GUIDE)[1]
+        name = re.search(r"its DNS name is `(.*?)`", GUIDE)[1]
         dig = f"dig +short @127.0.0.1 -p {self.ports['dns']} {name}"
         self.wait(lambda: self.assertEqual(self.shell(dig), f"{B}\n"))
         self.shell("kubectl -n shop annotate service web muster/zone=east")
