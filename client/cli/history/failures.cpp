@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/cli/duration.hpp"
+#include "client/cli/sentences.hpp"
 #include "client/cli/wording.hpp"
 
 namespace muster::cli::history {
