@@ -86,7 +86,8 @@ Environment=LD_PRELOAD=/opt/faults/slow_reads.so:/opt/faults/faulty_disk.so SLOW
             # Only this thread enters the copy's network, with those that it starts.
             with open(f"/proc/{self.system.first}/ns/net", "rb") as network:
                 self.assertEqual(ctypes.CDLL(None).setns(network.fileno(), CLONE_NEWNET), 0)
-            with CpuLimit(process, 0.02), Crowd(types.SimpleNamespace(port=8761, credentials=None)):
+            limit = CpuLimit(process, 0.02, longest_stop_s=TIMEOUT_S / 4)  # a stop of TIMEOUT_S would be a real hang
+            with limit, Crowd(types.SimpleNamespace(port=8761, credentials=None)):
                 eventually(WAIT_S, lambda: self.assertIn("warning behind", self.journal()))
                 self.outlast_timeouts("active")
 

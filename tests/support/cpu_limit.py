@@ -1,5 +1,6 @@
 """Limits the CPU time of a process, so that a small load can stand for a large one."""
 import ctypes
+import math
 import os
 import signal
 import threading
@@ -19,10 +20,13 @@ def cpu_clock(pid):
 
 class CpuLimit:
     """During the `with` block, the process gets `share` of a core. When it has used more, it is stopped until that is
-    paid for, as in a container with a CPU limit."""
+    paid for, as in a container with a CPU limit.
 
-    def __init__(self, pid, share):
-        self.pid, self.share = pid, share
+    On a busy machine, the limit may look late, when the process has already used the share of many seconds.
+    `longest_stop_s` keeps the stop that follows short, and forgives the rest of that CPU time."""
+
+    def __init__(self, pid, share, longest_stop_s=math.inf):
+        self.pid, self.share, self.longest_stop_s = pid, share, longest_stop_s
         self.ended = threading.Event()
         self.thread = threading.Thread(target=self._run, daemon=True)
 
@@ -41,6 +45,7 @@ class CpuLimit:
             used, now = time.clock_gettime(clock), time.monotonic()
             paid, last = min(paid + self.share * (now - last), used + self.share * SAVED_S), now
             if used > paid:
+                paid = max(paid, used - self.share * self.longest_stop_s)
                 os.kill(self.pid, signal.SIGSTOP)
                 self.ended.wait((used - paid) / self.share)
                 os.kill(self.pid, signal.SIGCONT)
