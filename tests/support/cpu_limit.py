@@ -22,8 +22,8 @@ class CpuLimit:
     """During the `with` block, the process gets `share` of a core. When it has used more, it is stopped until that is
     paid for, as in a container with a CPU limit.
 
-    On a busy machine, the limit may look late, when the process has already used the share of many seconds.
-    `longest_stop_s` keeps the stop that follows short, and forgives the rest of that CPU time."""
+    `longest_stop_s` limits how long the process is stopped at a time. Without it, a stop can last for seconds on a busy
+    machine, because the thread that checks the CPU time runs late. With it, the process may get more than `share`."""
 
     def __init__(self, pid, share, longest_stop_s=math.inf):
         self.pid, self.share, self.longest_stop_s = pid, share, longest_stop_s

@@ -134,7 +134,7 @@ run_archive() {
 run_arm64() {
   [ "$(dpkg --print-architecture)" = amd64 ] || cannot_run arm64 "It emulates arm64 on x86-64."
   install_test_packages "${arm64_test_packages[@]}" "${arm64_packages[@]}" "${package_packages[@]}" "${sync_packages[@]}"
-  # The hardened programs sign each return address. qemu takes many times as long with Arm's cipher as with its own.
+  # The programs use pointer authentication. qemu emulates Arm's algorithm for it slowly, so select qemu's faster one.
   export QEMU_CPU=max,pauth-impdef=on
   local emulated=(tests/archive/with-arm64 tests/support/isolated) why
   why="$("${emulated[@]}" true 2>&1)" || cannot_run arm64 "$why. It needs user namespaces and Linux 6.7."
