@@ -235,7 +235,8 @@ class ThreeNodes(unittest.TestCase):
         second.restart(wipe=True)
         for node in self.nodes:
             soon(lambda node=node: self.assertEqual(alerts(node), {"MusterServiceFailedOver": "critical"}))
-        self.assertEqual(story(second), ["outage_began evicted", "failover_began evicted"])
+        # The evicted instance's tombstone raises the alert. The events also need a message from a peer, which is later.
+        soon(lambda: self.assertEqual(story(second), ["outage_began evicted", "failover_began evicted"]))
         register(first, "shop", "b")
         for node in self.nodes:
             soon(lambda node=node: self.assertEqual((cause(node), alerts(node)), (None, {})))
