@@ -101,7 +101,7 @@ Server::Server(CommandLine command_line, config::Loaded configuration, Log& log,
       credentials_(loop_, log_, configuration_.settings, inputs_.credentials, [this] { apply_credentials(); }),
       watch_(loop_),
       store_(loop_, log_, registry_, configuration_.settings.data_dir, saved_ && saved_->has_damaged_database) {
-  if (saved_) retirements_.merge(saved_->retirements, Clock::wall_ms());
+  if (saved_) retirements_.merge(saved_->retirements.list, saved_->retirements.listed_ms);
   saved_.reset();
   checked_.configure(core_settings_now().checks);
   detect_crashes();

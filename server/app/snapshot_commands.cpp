@@ -36,7 +36,7 @@ void print_contents(const SavedState& saved) {
   std::printf("instances          %zu\n", instances);
   std::printf("checked instances  %zu\n", checked);
   std::printf("status overrides   %zu\n", overrides);
-  std::printf("retirements        %zu\n", saved.retirements.size());
+  std::printf("retirements        %zu\n", saved.retirements.list.size());
   const auto newest_ms = static_cast<core::WallMs>(core::time_of(newest));
   std::printf("last registration  %s\n", newest ? v1::rfc3339(newest_ms).c_str() : "none");
 }

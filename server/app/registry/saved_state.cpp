@@ -1,6 +1,7 @@
 #include "server/app/registry/saved_state.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <iterator>
 #include <utility>
 
@@ -39,6 +40,9 @@ constexpr char unreachable_chunk = 'U';  ///< which records in the records chunk
 constexpr char later_chunk = 'L';
 constexpr char notices_chunk = 'N';  ///< a peer::Notices message with the retirements; earlier releases skip it
 constexpr char ports_chunk = 'P';    ///< known ports, only in backups; 0.5.0 and earlier releases skip it
+/// SavedRetirements::listed_ms as a decimal number. 0.6.0 and earlier releases skip it. Their snapshots lack it, so the
+/// time of the file is used instead, although file systems round that time and a copy changes it.
+constexpr char retirements_time_chunk = 'T';
 constexpr std::size_t ports_per_chunk = 16'384;
 constexpr peer::Dialect records_dialect = peer::Dialect::unicode_services;
 constexpr std::size_t records_per_chunk = 256;
@@ -50,7 +54,7 @@ class ChunkReader final : public store::SnapshotSink {
 
   void begin() override {
     saved_.records.clear();
-    saved_.retirements.clear();
+    saved_.retirements = {};
     saved_.ports.clear();
     saved_.known = saved_.floors = {};
     known_ = floors_ = false;
@@ -79,7 +83,10 @@ class ChunkReader final : public store::SnapshotSink {
         add(join_last_run(later_records_from(bytes)));
         return true;
       case notices_chunk:
-        saved_.retirements = peer::decode_notices(bytes).value_or(peer::Notices{}).retirements;
+        saved_.retirements.list = peer::decode_notices(bytes).value_or(peer::Notices{}).retirements;
+        return true;
+      case retirements_time_chunk:
+        std::from_chars(bytes.data(), bytes.data() + bytes.size(), saved_.retirements.listed_ms);
         return true;
       case ports_chunk:
         std::ranges::copy(decode_known_ports(bytes), std::back_inserter(saved_.ports));
@@ -223,7 +230,7 @@ void add_database(const std::string& directory, core::WallMs now_ms, SavedState&
     has_rows = true;
     if (const auto item = record_of_row(row.bytes)) {
       if (auto retirement = core::retirement_in(item->key, item->record, now_ms))
-        saved.retirements.push_back(std::move(*retirement));
+        saved.retirements.list.push_back(std::move(*retirement));
       if (auto news = core::lacking(item->record, saved.known))
         saved.later_writes.push_back({item->key, std::move(*news)});
     } else {
@@ -261,7 +268,7 @@ SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, L
   saved.found = read.generation.has_value();
   if (!saved.found) {
     saved.records.clear();
-    saved.retirements.clear();
+    saved.retirements = {};
     saved.known = saved.floors = {};
   }
   if (const peer::Unusable& unusable = reader.unusable(); saved.found && unusable.count > 0) {
@@ -275,9 +282,10 @@ SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, L
   if (saved.found) {
     const core::WallMs ran_ms = std::max<core::WallMs>(read.written_wall_ms, mark.written_wall_ms);
     saved.away = std::chrono::milliseconds(std::max<core::WallMs>(now_ms - ran_ms, 0));
-    for (peer::Retirement& one : saved.retirements)
-      one.age_ms += std::max<core::WallMs>(now_ms - read.written_wall_ms, 0);
+    const core::WallMs listed_ms = saved.retirements.listed_ms > 0 ? saved.retirements.listed_ms : read.written_wall_ms;
+    for (peer::Retirement& one : saved.retirements.list) one.age_ms += std::max<core::WallMs>(now_ms - listed_ms, 0);
   }
+  saved.retirements.listed_ms = now_ms;
   if (saved.found)
     log->info("restored file={} age_s={} records={} bytes={}", read.file,
               std::max<core::WallMs>(now_ms - read.written_wall_ms, 0) / 1000, saved.records.size(), read.bytes);
@@ -298,12 +306,13 @@ store::Problem read_saved_file(const std::string& path, SavedState& saved) {
 }
 
 std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotOutput& file,
-                                const std::vector<peer::Retirement>& retirements,
-                                std::span<const core::KnownPort> ports) {
+                                const SavedRetirements& retirements, std::span<const core::KnownPort> ports) {
   ChunkWriter writer(file);
   bool good = writer.add(known_chunk, peer::encode_vector(snapshot.known)) &&
               writer.add(floors_chunk, peer::encode_vector(snapshot.floors));
-  if (!retirements.empty()) good = good && writer.add(notices_chunk, peer::encode_notices({{}, retirements}));
+  if (!retirements.list.empty())
+    good = good && writer.add(notices_chunk, peer::encode_notices({{}, retirements.list})) &&
+           writer.add(retirements_time_chunk, std::to_string(retirements.listed_ms));
   for (std::size_t at = 0; good && at < ports.size(); at += ports_per_chunk)
     good = writer.add(ports_chunk, encode_known_ports(ports.subspan(at, std::min(ports_per_chunk, ports.size() - at))));
   const auto add = [&](const core::EntryPtr& entry) { good = good && writer.add(entry); };

@@ -5,7 +5,6 @@
 
 #include "server/app/process/clock.hpp"
 #include "server/app/registry/known_ports_file.hpp"
-#include "server/app/registry/saved_state.hpp"
 #include "server/core/base/hybrid_clock.hpp"
 #include "server/store/snapshot_file.hpp"
 
@@ -17,6 +16,11 @@ namespace {
 constexpr std::chrono::milliseconds growth_check_period{2'000};
 /// The clock mark is ahead by the time until it is written again, plus this. So no write has to wait for the mark.
 constexpr std::chrono::milliseconds mark_ahead{120'000};
+
+SavedRetirements saved_now(const Retirements& retirements) {
+  const core::WallMs now_ms = Clock::wall_ms();
+  return {retirements.list(now_ms), now_ms};
+}
 
 }  // namespace
 
@@ -71,7 +75,7 @@ void Snapshots::write() {
   const bool changed = changed_since(*under_way_) || !problem_.empty();
   const std::uint64_t mark = mark_wanted();
   const auto job = [this, snapshot = under_way_, mark, changed, ports = registry_.core().known_ports(),
-                    retirements = retirements_.list(Clock::wall_ms())] {
+                    retirements = saved_now(retirements_)] {
     Result result = changed ? write_file(*snapshot, retirements) : Result{};
     write_ports(ports.list());
     if (auto problem = mark_.set(mark); problem && !result.problem) result.problem = std::move(problem);
@@ -96,8 +100,7 @@ void Snapshots::write() {
   if (!background_.submit(job, done)) under_way_ = nullptr;
 }
 
-Snapshots::Result Snapshots::write_file(const core::Snapshot& snapshot,
-                                        const std::vector<peer::Retirement>& retirements) {
+Snapshots::Result Snapshots::write_file(const core::Snapshot& snapshot, const SavedRetirements& retirements) {
   Result result;
   const auto began = Clock::monotonic();
   store::SnapshotWriter file(directory_);
@@ -133,7 +136,7 @@ bool Snapshots::write_last() {
   background_.stop();
   const core::Snapshot snapshot = registry_.snapshot();
   const std::uint64_t failed_before = figures_.failed;
-  if (changed_since(snapshot)) finished(write_file(snapshot, retirements_.list(Clock::wall_ms())));
+  if (changed_since(snapshot)) finished(write_file(snapshot, saved_now(retirements_)));
   write_ports(registry_.core().known_ports().list());
   const auto problem = mark_.set(mark_wanted());
   if (problem) log_->error("{}", *problem);

@@ -15,6 +15,7 @@
 #include "server/app/process/log.hpp"
 #include "server/app/registry/registry_loop.hpp"
 #include "server/app/registry/retirements.hpp"
+#include "server/app/registry/saved_state.hpp"
 #include "server/parts/interface/reporter.hpp"
 #include "server/store/clock_mark.hpp"
 
@@ -62,7 +63,7 @@ class Snapshots final : public parts::Reporter {
   void write();
   void write_ports(const std::vector<core::KnownPort>& ports);
   void finished(const Result& result);
-  Result write_file(const core::Snapshot& snapshot, const std::vector<peer::Retirement>& retirements);
+  Result write_file(const core::Snapshot& snapshot, const SavedRetirements& retirements);
   std::uint64_t mark_wanted() const;
   bool changed_since(const core::Snapshot& snapshot) const;
   bool has_grown() const;

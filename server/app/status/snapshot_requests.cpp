@@ -18,7 +18,7 @@ void SnapshotRequests::encode(const core::Caller& caller, const api::v1::Snapsho
     return done(problem);
   }
   const core::WallMs now_ms = registry_.wall_ms();
-  auto job = [snapshot = registry_.snapshot(), retirements = retirements_.list(now_ms),
+  auto job = [snapshot = registry_.snapshot(), retirements = SavedRetirements{retirements_.list(now_ms), now_ms},
               ports = registry_.core().known_ports(), live_bytes = registry_.gauges().content_bytes] {
     // A buffer that grows needs up to three times its size, which a node near its memory limit does not have.
     std::size_t size = live_bytes;

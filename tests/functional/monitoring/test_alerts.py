@@ -4,6 +4,7 @@ Method: real nodes get real faults. The metrics show what Prometheus would see."
 import contextlib
 import itertools
 import json
+import os
 import re
 import subprocess
 import sys
@@ -201,15 +202,22 @@ class Retiring(AlertTest):
         self.says(nodes[1], "2 of 2 ready", absent=["MusterServiceDown"])
 
     def test_a_single_node_keeps_a_retirement_when_it_restarts(self):
-        node = self.enterContext(cluster.Node(cluster.free_port()))
-        self.nodes = url(node)
-        for service in ("old", "missed"):
-            register(node, service, "o1")
-            node.delete(path(service, "o1"))
-        self.muster("retire", "old")
-        node.stop()
-        node.restart()
-        self.says(node, "No instance is UP in missed", absent=["old"])
+        # File systems round the time of a file down, and a copy of the file has a later time.
+        for file_time_error_s in (-2, 2):
+            with self.subTest(file_time_error_s=file_time_error_s), cluster.Node(cluster.free_port()) as node:
+                self.nodes = url(node)
+                for service in ("old", "missed", "returned"):
+                    register(node, service, "o1")
+                    node.delete(path(service, "o1"))
+                for service in ("returned", "old"):
+                    self.muster("retire", service)
+                register(node, "returned", "o2")
+                node.delete(path("returned", "o2"))
+                node.stop()
+                for file in Path(node.data_dir).glob("snapshot-*"):
+                    os.utime(file, (file.stat().st_mtime + file_time_error_s,) * 2)
+                node.restart()
+                self.says(node, "No instance is UP in returned, missed", absent=["old"])
 
     def test_a_service_that_only_a_peer_remembers(self):
         nodes = self.enterContext(cluster.Cluster(2, config="[limits]\ntombstones = 1\n"))
