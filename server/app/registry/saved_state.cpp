@@ -40,8 +40,8 @@ constexpr char unreachable_chunk = 'U';  ///< which records in the records chunk
 constexpr char later_chunk = 'L';
 constexpr char notices_chunk = 'N';  ///< a peer::Notices message with the retirements; earlier releases skip it
 constexpr char ports_chunk = 'P';    ///< known ports, only in backups; 0.5.0 and earlier releases skip it
-/// SavedRetirements::listed_ms as a decimal number. 0.6.0 and earlier releases skip it. Their snapshots lack it, so the
-/// time of the file is used instead, although file systems round that time and a copy changes it.
+/// SavedRetirements::listed_ms as a decimal number. 0.6.0 and earlier releases neither read nor write this chunk.
+/// Without it, the reader falls back on the file's modification time, which is less exact.
 constexpr char retirements_time_chunk = 'T';
 constexpr std::size_t ports_per_chunk = 16'384;
 constexpr peer::Dialect records_dialect = peer::Dialect::unicode_services;

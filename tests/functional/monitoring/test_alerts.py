@@ -202,7 +202,8 @@ class Retiring(AlertTest):
         self.says(nodes[1], "2 of 2 ready", absent=["MusterServiceDown"])
 
     def test_a_single_node_keeps_a_retirement_when_it_restarts(self):
-        # File systems round the time of a file down, and a copy of the file has a later time.
+        # The result must not depend on the snapshot's modification time. That time is too early if the file system
+        # rounds it down, and too late if the file was copied.
         for file_time_error_s in (-2, 2):
             with self.subTest(file_time_error_s=file_time_error_s), cluster.Node(cluster.free_port()) as node:
                 self.nodes = url(node)

@@ -235,7 +235,8 @@ class ThreeNodes(unittest.TestCase):
         second.restart(wipe=True)
         for node in self.nodes:
             soon(lambda node=node: self.assertEqual(alerts(node), {"MusterServiceFailedOver": "critical"}))
-        # The evicted instance's tombstone raises the alert. The events also need a message from a peer, which is later.
+        # The restarted node records these events only after a peer has told it that the service once worked.
+        # That can be a second after the node has raised the alert.
         soon(lambda: self.assertEqual(story(second), ["outage_began evicted", "failover_began evicted"]))
         register(first, "shop", "b")
         for node in self.nodes:
