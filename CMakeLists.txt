@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(muster VERSION 0.7.0 LANGUAGES CXX)
+project(muster VERSION 0.8.0 LANGUAGES CXX)
 
 option(MUSTER_SERVER "Build musterd. Without it, only the C++ client is built" ${PROJECT_IS_TOP_LEVEL})
 option(MUSTER_CLI "Build the command muster (needs CLI11)" ${MUSTER_SERVER})

@@ -14,4 +14,4 @@
 package muster
 
 // Version is the version of this client.
-const Version = "0.7.0"
+const Version = "0.8.0"

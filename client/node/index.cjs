@@ -4915,7 +4915,7 @@ return { closeOnSigterm, forgetOnSigterm };
 
 modules['lib/version.js'] = (() => {
 /** The version of this package. */
-const version = '0.7.0';
+const version = '0.8.0';
 return { version };
 })();
 

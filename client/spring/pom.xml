@@ -11,7 +11,7 @@
   </parent>
   <groupId>muster</groupId>
   <artifactId>muster-spring</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <packaging>pom</packaging>
   <name>muster-spring</name>
   <description>Builds muster's artefacts for Spring</description>

@@ -5,7 +5,7 @@
   <parent>
     <groupId>muster</groupId>
     <artifactId>muster-spring</artifactId>
-    <version>0.7.0</version>
+    <version>0.8.0</version>
   </parent>
   <artifactId>muster-spring-balancer</artifactId>
   <name>muster-spring-balancer</name>

@@ -18,7 +18,7 @@
 namespace muster {
 
 /// The version of this library.
-inline constexpr const char* version = "0.7.0";
+inline constexpr const char* version = "0.8.0";
 
 /// The nodes that a client knows.
 struct Nodes {
