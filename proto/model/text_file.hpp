@@ -1,7 +1,11 @@
 #pragma once
 
+#include <cstddef>
+#include <expected>
 #include <string>
 #include <string_view>
+
+#include <boost/nowide/convert.hpp>
 
 // Text files as editors and shells of all systems save them.
 namespace muster::model {
@@ -20,6 +24,25 @@ inline std::string with_plain_lines(std::string_view text) {
     text.remove_prefix(text.starts_with("\r\n") ? 2 : 1);
   }
   return out;
+}
+
+/// Turns the bytes of a user's file into UTF-8 with plain lines. A file is in UTF-16 if its byte order mark says so, as
+/// with Windows PowerShell. Other bytes that are not UTF-8 stay as they are, since they do no harm in a comment.
+///
+/// The error continues a sentence that begins with the file's name. It never shows the content.
+inline std::expected<std::string, std::string> text_of_file(std::string_view bytes) {
+  std::string text(bytes);
+  if (const bool big_endian = bytes.starts_with("\xfe\xff"); big_endian || bytes.starts_with("\xff\xfe")) {
+    if (bytes.size() % 2 != 0) return std::unexpected("begins in UTF-16, but does not end so; save it as UTF-8");
+    const auto byte = [&](std::size_t at) { return static_cast<unsigned char>(bytes[big_endian ? at : at ^ 1]); };
+    std::u16string units;
+    for (std::size_t at = 0; at < bytes.size(); at += 2) units += static_cast<char16_t>(byte(at) << 8 | byte(at + 1));
+    text = boost::nowide::narrow(units);
+  }
+  text = with_plain_lines(text);
+  if (text.find('\0') < 2)
+    return std::unexpected("is in UTF-16 without a byte order mark, or UTF-32; save it as UTF-8");
+  return text;
 }
 
 /// Removes blanks, line ends, no-break spaces and byte order marks from both ends.
