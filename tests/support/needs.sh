@@ -63,7 +63,6 @@ need_test_programs() {
 # need_npm_project SOURCE TARGET: copies the folder's files into the cache, and installs the packages of its lock file.
 need_npm_project() {
   local target=$MUSTER_CACHE/$2 file
-  need_command npm nodejs npm
   mkdir -p "$target"
   for file in "$1"/*.{js,json}; do cmp -s "$file" "$target/${file##*/}" || cp "$file" "$target/"; done
   cmp -s "$target/package-lock.json" "$target/installed-lock.json" ||
@@ -72,47 +71,28 @@ need_npm_project() {
 
 # need_venv REQUIREMENTS TARGET [PIP_OPTION]...: makes a virtual environment of Python with these packages in the cache.
 need_venv() {
-  local target=$MUSTER_CACHE/$2
-  need_packages python3-venv
-  ! cmp -s "$1" "$target/requirements.txt" || return 0
-  /usr/bin/python3 -m venv --clear "$target" || return
+  local target=$MUSTER_CACHE/$2 stamp
+  stamp=$(python3 --version && cat "$1") || return
+  [ "$(cat "$target/stamp" 2>/dev/null)" != "$stamp" ] || return 0
+  python3 -m venv --clear "$target" || return
   "$target/bin/pip" install -q --disable-pip-version-check -r "$1" "${@:3}" || return
-  cp "$1" "$target/requirements.txt"
+  printf '%s\n' "$stamp" >"$target/stamp"
 }
 
-# python_test ARGUMENT...: runs Debian's Python. isolated_test does so in a network namespace of its own.
-python_test() { run_test /usr/bin/python3 -B "$@"; }
-isolated_test() { run_test "$root/tests/support/isolated" /usr/bin/python3 -B "$@"; }
+# python_test ARGUMENT...: runs Python. isolated_test does so in a network namespace of its own.
+python_test() { run_test python3 -B "$@"; }
+isolated_test() { run_test "$root/tests/support/isolated" python3 -B "$@"; }
 
 # Builds the project in directory $1 with Maven into the cache directory $2, unless it is built from the same sources.
 # Further arguments replace Maven's goal `package`. $also_reads may name another folder that the build reads.
 need_maven_build() {
   local source=$1 target=$MUSTER_CACHE/$2 stamp goals=("${@:3}")
-  need_command javac default-jdk-headless
-  need_command mvn maven
   stamp=$(cd "$source" && find . ${also_reads:+"$also_reads"} -type f -print0 | sort -z | xargs -0 sha256sum | sha256sum)
   [ "$(cat "$target/stamp" 2>/dev/null)" != "$stamp" ] || return 0
   echo "building ${source#"$root"/} with Maven" >&2
   mvn -q -B -f "$source/pom.xml" -Dmaven.repo.local="$MUSTER_CACHE/m2" -Dbuild.into="$target" "${goals[@]:-package}" >&2 ||
     return
   printf '%s\n' "$stamp" >"$target/stamp"
-}
-
-# gRPC needs a newer Go than Debian's.
-need_new_go() {
-  need_command go golang-go
-  printf 'go1.24\n%s\n' "$(go env GOVERSION)" | sort -CV || need_go_toolchain 1.26.8
-}
-
-# need_go_toolchain VERSION: puts that Go first on the PATH. Any Go can download one, as a module from the Go proxy.
-need_go_toolchain() {
-  local folder toolchain
-  need_command go golang-go
-  toolchain=golang.org/toolchain@v0.0.1-go$1.$(go env GOOS)-$(go env GOARCH)
-  (cd "$MUSTER_CACHE" && go mod download "$toolchain")
-  folder=$(go env GOMODCACHE)/$toolchain
-  chmod +x "$folder"/bin/* "$folder"/pkg/tool/*/*  # a module has no file modes
-  export GOROOT=$folder PATH=$folder/bin:$PATH
 }
 
 need_spring() { need_maven_build "$root/tests/interop/eureka-server" eureka-server; }

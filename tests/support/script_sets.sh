@@ -219,7 +219,6 @@ show_job() {
 
 run_console() {
   install_test_packages "${demo_test_packages[@]}" "${console_test_packages[@]}"
-  command -v npm >/dev/null || install_packages npm
   [ -n "${MUSTERD:-}" ] || need_build release musterd
   export MUSTERD="${MUSTERD:-$root/build/release/bin/musterd}" PYTHONDONTWRITEBYTECODE=1
   python3 tests/console/tab.py || cannot_run console "It could not install axe-core."
@@ -248,9 +247,7 @@ run_night() {
 run_linters() {
   install_test_packages
   install_linter_packages
-  # shellcheck source=needs.sh
-  source tests/support/needs.sh
-  need_new_go
+  export GOCACHE=${GOCACHE:-$root/build/go-cache}  # as in the other tests, so that Go compiles its library only once
   export PYTHONDONTWRITEBYTECODE=1
   need_build batches
   local recorded
