@@ -24,6 +24,7 @@ from credentials import Credentials
 from java_server import JavaServer
 
 FENCED_BLOCK = re.compile(r"^ *```.*?^ *```$", re.MULTILINE | re.DOTALL)
+MOVED = "docs/moved-pages.md"
 SHIPPED = re.findall(r"^\w\S*", Path(__file__).with_name("shipped_links.txt").read_text(encoding="utf-8"), re.MULTILINE)
 
 
@@ -58,14 +59,7 @@ def documented_metrics():
 
 
 def metric_types(text):
-    """The type of each metric whose name is not deprecated."""
-    types = re.findall(r"^# TYPE (\w+) (\w+)$", text, re.MULTILINE)
-    return {name: kind for name, kind in types if f"# HELP {name} This name is deprecated;" not in text}
-
-
-def current_labels(text, name, pairs):
-    deprecated = re.findall(rf"^# HELP {name} .*The label (\w+) is deprecated;", text, re.MULTILINE)
-    return sorted(set(re.findall(r'(\w+)="[^"]*"', pairs)) - set(deprecated))
+    return dict(re.findall(r"^# TYPE (\w+) (\w+)$", text, re.MULTILINE))
 
 
 class Metrics(unittest.TestCase):
@@ -77,7 +71,7 @@ class Metrics(unittest.TestCase):
         node = self.enterContext(cluster.Cluster(2, config=config, credentials=Credentials(folder)))[0]
         self.assertEqual(node.put("/v1/services/orders/instances/o1", {"port": 8080}).status, 201)
         text = node.get("/metrics").text
-        labels = {name: current_labels(text, name, pairs)
+        labels = {name: sorted(re.findall(r'(\w+)="[^"]*"', pairs))
                   for name, pairs in re.findall(r"^(\w+)(\{.*\})? ", text, re.MULTILINE)}
         self.assertCountEqual([(name, names) for heading, name, names in documented_metrics()
                                if heading != "Only with a fault or a retirement"],  # test_alerts.py has these
@@ -107,11 +101,19 @@ def stubs():
     return {str(page.relative_to(ROOT)) for page in markdown_files() if "\nThis page has moved to [" in read(page)}
 
 
+def old_addresses():
+    return set(re.findall(r"`([\w/-]+\.md)`", read(MOVED)))
+
+
+def anchor_of(heading):
+    return re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-")
+
+
 def anchors(page):
     """The anchors that GitHub gives the headings. A repeated heading gets a number."""
     found = set()
     for heading in re.findall(r"^#+ (.*)", FENCED_BLOCK.sub("", read(page)), re.MULTILINE):
-        anchor = first = re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-")
+        anchor = first = anchor_of(heading)
         repeats = 0
         while anchor in found:
             repeats += 1
@@ -146,6 +148,11 @@ class Links(unittest.TestCase):
         self.assertIn(ROOT / "README.md", pages)
         self.assertEqual([f"{page.relative_to(ROOT)}: {link}" for page in pages for link in broken_links(page)], [])
 
+    def test_upgrading_leads_to_each_break_of_the_newest_version(self):
+        newest = read("CHANGELOG.md").split("\n## ")[1]
+        linked = re.findall(r"CHANGELOG\.md#([\w-]+)", read("docs/upgrading.md"))
+        self.assertEqual({anchor_of(heading) for heading in re.findall(r"^#### (.*)", newest, re.MULTILINE)}, set(linked))
+
     def test_a_missing_file_and_a_missing_anchor_are_found(self):
         page = Path(self.enterContext(tempfile.TemporaryDirectory()), "page.md")
         page.write_text("# Why `x`?\n[a](#why-x) [b](page.md#why-y) [c](gone.md) [d](https://example.org)\n",
@@ -158,28 +165,26 @@ class Links(unittest.TestCase):
         pages = {str(page.relative_to(ROOT / "docs")) for page in (ROOT / "docs").rglob("*.md")}
         self.assertEqual({f"docs/{page}" for page in pages - linked}, {"docs/README.md", *stubs()})
 
-    def test_an_old_address_is_in_the_table_and_keeps_a_page_only_if_a_release_prints_it(self):
-        old = set(re.findall(r"`([\w/-]+\.md)`", read("docs/moved-pages.md")))
-        self.assertIn("docs/clients.md", stubs())
+    def test_an_old_address_keeps_a_page_only_if_the_latest_release_prints_it(self):
+        old = old_addresses()
+        self.assertIn("docs/security.md", stubs())
         self.assertEqual(stubs(), old & set(SHIPPED))
         self.assertEqual({page for page in old if (ROOT / page).exists()}, stubs())
 
-    def test_a_page_that_the_source_code_names_exists_or_is_in_the_table(self):
-        old = read("docs/moved-pages.md")
-        sources = [name for name in project.files() if not name.startswith("tests/")]
+    def test_the_table_has_exactly_the_old_addresses_that_the_source_code_names(self):
+        sources = [name for name in project.files() if not name.startswith("tests/") and name != MOVED]
         named = {page.decode() for name in sources
                  for page in re.findall(rb"(?<![\w/])(?:docs|client)/[\w/-]+\.md", (ROOT / name).read_bytes())}
         self.assertIn("docs/clients/overview.md", named)
-        self.assertEqual({page for page in named if not (ROOT / page).exists() and f"`{page}`" not in old}, set())
+        self.assertEqual({page for page in named if not (ROOT / page).exists()} | stubs(), old_addresses())
 
-    def test_the_links_that_releases_have_shipped_still_work(self):
+    def test_the_links_that_the_latest_release_has_shipped_still_work(self):
         self.assertIn("docs/troubleshooting.md#why-is-a-node-slow", SHIPPED)
         for link in SHIPPED:
             page, _, anchor = link.partition("#")
             with self.subTest(link):
                 self.assertTrue((ROOT / page).is_file())
                 self.assertIn(anchor, {"", *anchors(page)})
-        self.assertIn("upgrading-older-releases.md", read("docs/upgrading.md"))
 
 
 if __name__ == "__main__":
