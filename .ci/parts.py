@@ -156,10 +156,7 @@ SANITIZERS = [
 
 REAL_PROGRAMS = [
     *(interop(name, EUREKA) for name in ("late-readers", "repairs", "short-deltas", "python-refusals", "steeltoe")),
-    interop("cluster", (*EUREKA, *REPLICATION)),
-    # An isolated node fails a read and its retry, so that the client moves. It recognises a retry by its address and
-    # time. All clients of this test have one address, so a busy machine can make the node miss a retry.
-    interop("cut-off", (*EUREKA, *REPLICATION), pace=Pace.ALONE),
+    *(interop(name, (*EUREKA, *REPLICATION)) for name in ("cluster", "cut-off")),
     interop("crash", (*EUREKA, *PROBES)),
     interop("silent-hosts", (*EUREKA, *NACOS, *CONSUL, *PROBES, *HTTP, *REPLICATION, "tests/interop/silent_hosts/"),
             reads=("tests/cluster/world.py",)),

@@ -1,4 +1,4 @@
-find_package(Python3 3.11 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
 
 # Adds a suite, which is one file: FOLDER/NAME runs FOLDER/test_NAME.py as the test functional.NAME.
 # Suites that measure CPU time or memory run alone. Those with the label `threads` also run with TSan.

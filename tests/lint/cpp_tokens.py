@@ -1,4 +1,4 @@
-"""A small parser for C++. It finds statements, blocks and lambdas, and knows neither types nor the preprocessor."""
+"""A small parser for C++. It finds blocks and lambdas, and knows neither types nor the preprocessor."""
 import re
 from typing import NamedTuple
 
@@ -28,12 +28,6 @@ class Block(NamedTuple):
     depth: int   # the number of code blocks that contain it
 
 
-class Statement(NamedTuple):
-    tokens: list          # the tokens of the block without those of nested blocks
-    braced_values: list   # lines of `{...}` initialisers
-    captures: list        # lines of lambdas that capture
-
-
 def tokens(text):
     line, at = 1, 0
     for match in TOKEN.finditer(text):
@@ -45,11 +39,11 @@ def tokens(text):
 
 
 class Reader:
-    """Parses a file into `blocks` and `statements`."""
+    """Parses a file into `blocks`."""
 
     def __init__(self, text):
         self.tokens = list(tokens(text))
-        self.blocks, self.statements = [], []
+        self.blocks = []
         self.at = 0
         while self.at < len(self.tokens):
             self._statements(0)
@@ -60,12 +54,10 @@ class Reader:
             if self.tokens[self.at].text == "}":
                 self.at += 1
                 return
-            statement = Statement([], [], [])
-            self._statement(statement, depth, closers=[])
-            if statement.tokens:
-                self.statements.append(statement)
+            self._statement(depth)
 
-    def _statement(self, statement, depth, closers):
+    def _statement(self, depth):
+        statement, closers = [], []  # its tokens without those of nested blocks, and the brackets that are still due
         lambdas = 0
         while self.at < len(self.tokens):
             token = self.tokens[self.at]
@@ -73,17 +65,13 @@ class Reader:
                 return
             self.at += 1
             if token.text == ";" and not closers:
-                statement.tokens.append(token)
                 return
             is_attribute = token.text == "[" and self.tokens[self.at].text == "["
             if token.text == "[" and not is_attribute and self._opens_lambda(statement):
                 lambdas += 1
-                if self.tokens[self.at].text != "]":
-                    statement.captures.append(token.line)
             if token.text == "{":
                 kind = self._kind(statement, lambdas)
                 if kind == "value":
-                    statement.braced_values.append(token.line)
                     closers.append("}")
                 else:
                     self._block(kind, statement, token, depth)
@@ -95,10 +83,10 @@ class Reader:
                 closers.append({"(": ")", "[": "]"}[token.text])
             elif closers and token.text == closers[-1]:
                 closers.pop()
-            statement.tokens.append(token)
+            statement.append(token)
 
     def _block(self, kind, statement, opening, depth):
-        head = list(statement.tokens)
+        head = list(statement)
         self._statements(depth if kind == "type" else depth + 1)
         last = self.tokens[self.at - 1].line
         self.blocks.append(Block(kind, head, head[0].line if head else opening.line, last, depth))
@@ -107,14 +95,14 @@ class Reader:
     def _opens_lambda(statement):
         """Whether the next "[" begins a lambda. After a name or a closing bracket, it begins an index or an array
         bound."""
-        if not statement.tokens:
+        if not statement:
             return True
-        before = statement.tokens[-1].text
+        before = statement[-1].text
         return before in {"return", "co_return", "co_await", "co_yield"} or not re.fullmatch(r"\w+|[\])\[>\"]", before)
 
     @staticmethod
     def _kind(statement, lambdas):
-        words = [token.text for token in statement.tokens]
+        words = [token.text for token in statement]
         if not words:
             return "code"
         if TYPE_OPENERS.intersection(words) and "(" not in words and "=" not in words:

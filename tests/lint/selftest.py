@@ -6,8 +6,9 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from pathlib import Path
+from unittest import mock
 
-import coroutines
 import format as layout_of_code
 import layers
 import scripts
@@ -90,28 +91,6 @@ class Layers(unittest.TestCase):
         self.assertTrue(found(layers.findings, "proto/model/a.hpp", "struct A {};\n"))
 
 
-class Coroutines(unittest.TestCase):
-    def judge(self, statement):
-        return found(coroutines.findings, "a.cpp", f"awaitable<void> f() {{\n  {statement}\n}}\n")
-
-    def test_hazards(self):
-        for statement in ("co_await send({.name = x});", "T t{.n = co_await g()};", "co_await run(T{a, b});",
-                          "co_await run([x] { return x; });", "co_await run([&] { g(); }, 1);",
-                          "auto v = std::vector<int>{co_await g()};", "if (co_await f({1, 2})) { g(); }",
-                          "return_to(co_await g(), std::string{});"):
-            with self.subTest(statement=statement):
-                self.assertTrue(self.judge(statement))
-
-    def test_harmless(self):
-        for statement in ("T t{a}; co_await send(t);", "co_await run([] { g(); });", "int a = (co_await g())[i];",
-                          "if (co_await g()) { h({1}); }", "auto [ec, n] = co_await g(use_tuple);",
-                          "for (int i = 0; i < n; ++i) { co_await g(i); }",
-                          'log("co_await {}", T{x});', "// co_await f({1})\n  g();",
-                          "spawn([x]() -> awaitable<void> { T t{x}; co_await g(t); }, done);"):
-            with self.subTest(statement=statement):
-                self.assertEqual(self.judge(statement), [])
-
-
 class Text(unittest.TestCase):
     def judge(self, path, body):
         return found(text.findings, path, body)
@@ -160,24 +139,53 @@ class Scripts(unittest.TestCase):
         self.assertEqual(found(scripts.data_findings, "a.json", "{}"), [])
 
 
+@unittest.skipUnless(shutil.which(layout_of_code.TOOL), f"{layout_of_code.TOOL} is not installed")
 class Format(unittest.TestCase):
-    def judge(self, body):
-        with tempfile.TemporaryDirectory() as folder:
-            with open(os.path.join(folder, "a.cpp"), "w", encoding="utf-8") as file:
-                file.write(body)
-            return layout_of_code.run(["a.cpp"], False, folder)
+    EARLIER = "int  a = 1;\nint b = 2;\n"
 
-    @unittest.skipUnless(shutil.which(layout_of_code.TOOL), f"{layout_of_code.TOOL} is not installed")
+    def setUp(self):
+        """Makes a repository in which old.cpp is an old file with an earlier layout."""
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("GIT_")}
+        self.enterContext(mock.patch.dict(os.environ, environment, clear=True))
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.write("old.cpp", self.EARLIER)
+        self.write(layout_of_code.new_files.MOVED_FILES, "moved/old.cpp <- old.cpp\n")
+        for command in ("init", "add --all", "-c user.name=test -c user.email=test@localhost -c commit.gpgsign=false "
+                                             "commit --no-verify --message=sample"):
+            layout_of_code.tools.git(self.root, *command.split())
+        self.enterContext(mock.patch.object(layout_of_code, "EARLIER_FORMAT", "HEAD"))
+        self.enterContext(mock.patch.object(layout_of_code.new_files, "BASE_COMMIT", "HEAD"))
+
+    def write(self, path, body):
+        (self.root / path).parent.mkdir(parents=True, exist_ok=True)
+        (self.root / path).write_text(body, encoding="utf-8")
+
+    def judge(self, path, body):
+        self.write(path, body)
+        return [int(finding.split(":")[1]) for finding in layout_of_code.run([path], False, self.root)]
+
     def test_format(self):
-        self.assertTrue(self.judge("int  f( ){return 1 ;}\n"))
-        self.assertEqual(self.judge("int a = 1;\n"), "")
+        self.assertEqual(self.judge("a.cpp", "int  f( ){return 1 ;}\n"), [1])
+        self.assertEqual(self.judge("a.cpp", "int a = 1;\n"), [])
 
+    def test_only_an_old_file_keeps_its_earlier_layout(self):
+        self.assertEqual(self.judge("old.cpp", self.EARLIER), [])
+        self.assertEqual(self.judge("moved/old.cpp", self.EARLIER), [])
+        self.assertEqual(self.judge("new/old.cpp", self.EARLIER), [1])
+
+    def test_an_edit_of_an_old_file_is_judged_and_repaired_alone(self):
+        self.assertEqual(self.judge("old.cpp", self.EARLIER + "int  c = 3;\n"), [3])
+        layout_of_code.run(["old.cpp"], True, self.root)
+        self.assertEqual((self.root / "old.cpp").read_text(encoding="utf-8"), self.EARLIER + "int c = 3;\n")
+
+
+class MissingFormatter(unittest.TestCase):
     def test_without_the_tool_the_check_is_skipped(self):
         with tempfile.TemporaryDirectory() as empty:
             done = subprocess.run([sys.executable, layout_of_code.__file__], env={**os.environ, "PATH": empty},
                                   capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, 77)
-        self.assertIn("clang-format-14 is not installed", done.stdout)
+        self.assertIn("clang-format-22 is not installed", done.stdout)
 
 
 if __name__ == "__main__":

@@ -41,9 +41,13 @@ def moves(root):
             yield number, path.strip(), origin.strip()
 
 
+def old_and_moved(root):
+    return old_paths(root) | {path for _, path, _ in moves(root)}
+
+
 def find(root, build):
     """Returns the new files, relative to `root`. Files that CMake wrote into `build` are left out."""
-    old = old_paths(root) | {path for _, path, _ in moves(root)}
+    old = old_and_moved(root)
     return [path for path in project.files(root)
             if path not in old and not RECORDED.match(path) and not (root / path).is_relative_to(build)]
 
