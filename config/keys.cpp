@@ -25,10 +25,6 @@ const char* refuse_level(std::string_view text) {
   return "must be one of trace, debug, info, warn, error";
 }
 
-const char* refuse_matching(std::string_view text) {
-  return text == "auto" || text == "whole" || text == "by_parts" ? nullptr : "must be one of auto, whole, by_parts";
-}
-
 const char* refuse_peer(std::string_view text) {
   const auto parsed = model::parse_peer_address(model::split_peer_addresses(text).front());
   const auto* error = std::get_if<model::PeerAddressError>(&parsed);
@@ -94,8 +90,7 @@ constexpr Key table[] = {
     key<&S::cluster, &Cluster::accepted_secret>("cluster.accepted_secret", yes, {0, 1024}, refuse_secret, Shown::no),
     key<&S::cluster, &Cluster::accepted_secret_file>("cluster.accepted_secret_file", yes, {0, path_bytes},
                                                      refuse_control),
-    cluster_wide(key<&S::cluster, &Cluster::allow>("cluster.allow", yes, {0, 64}, refuse_network),
-                 InCluster::equal_and_known),
+    cluster_wide(key<&S::cluster, &Cluster::allow>("cluster.allow", yes, {0, 64}, refuse_network)),
     key<&S::cluster, &Cluster::advertise_url>("cluster.advertise_url", no, {0, 300}, refuse_node_url),
     key<&S::cluster, &Cluster::wait_for_data>("cluster.wait_for_data", yes, {}),
 
@@ -107,8 +102,6 @@ constexpr Key table[] = {
 
     key<&S::access, &Access::tokens_file>("access.tokens_file", no, {0, path_bytes}, refuse_control),
     cluster_wide(key<&S::access, &Access::anonymous_roles>("access.anonymous_roles", yes, {0, 64})),
-    // Nodes compare its effective value.
-    key<&S::access, &Access::pattern_matching>("access.pattern_matching", yes, {0, 8}, refuse_matching),
     key<&S::access, &Access::failures_per_minute>("access.failures_per_minute", yes, {1, million}),
 
     key<&S::rate_limits, &RateLimits::heartbeats_per_second>("rate_limits.heartbeats_per_second", yes, {0, million}),

@@ -1,11 +1,7 @@
 #include "config/load.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cctype>
-#include <cstring>
-#include <span>
-#include <sstream>
 
 #include "config/as_meant.hpp"
 #include "config/input_file.hpp"
@@ -20,31 +16,6 @@ namespace {
 
 constexpr std::size_t problems_max = 20;
 constexpr std::string_view prefix = "MUSTER_";
-
-/// The name that a key had in an earlier release. It still works, in the file and as a variable.
-struct DeprecatedKey {
-  Key key;  ///< the same as `replacement`, except for the name
-  const Key* replacement = nullptr;
-};
-
-DeprecatedKey renamed(std::string_view old_name, std::string_view new_name) {
-  const Key* replacement = find_key(new_name);
-  DeprecatedKey deprecated{*replacement, replacement};
-  deprecated.key.name = old_name;
-  return deprecated;
-}
-
-std::span<const DeprecatedKey> deprecated_keys() {
-  static const std::array all = {
-      renamed("self_preservation.hold_max_service_s", "self_preservation.preserve_max_service_s"),
-      renamed("self_preservation.hold_max_infrastructure_s", "self_preservation.preserve_max_infrastructure_s"),
-      renamed("limits.dormant_overrides", "limits.orphaned_overrides"),
-      renamed("limits.overlay_entries", "limits.metadata_override_entries"),
-      renamed("limits.overlay_bytes", "limits.metadata_override_bytes"),
-      renamed("http.long_answers", "http.long_responses"),
-  };
-  return all;
-}
 
 /// Returns the end of the message for a value that is not of the type of its key. `rule` is that of refusal().
 std::string with_advice(const Key& key, const Value& value, const std::string& rule) {
@@ -80,19 +51,13 @@ class Loader {
  public:
   explicit Loader(const Inputs& inputs) : inputs_(inputs) {
     loaded_.keys = inputs.keys;
-    for (const Key& key : inputs.keys) {
-      loaded_.sources.emplace(key.name, Source{});
-      accepted_.emplace(key.name, Accepted{&key, &key});
-    }
-    for (const DeprecatedKey& old : deprecated_keys())
-      accepted_.emplace(old.key.name, Accepted{&old.key, old.replacement});
+    for (const Key& key : inputs.keys) loaded_.sources.emplace(key.name, Source{});
   }
 
   std::variant<Loaded, Problems> run() {
     if (inputs_.file) read_settings(*inputs_.file);
     for (const auto& [name, text] : inputs_.environment) read_variable(name, text);
     for (const Inputs::Flag& flag : inputs_.flags) read_flag(flag);
-    for (const DeprecatedKey& old : deprecated_keys()) check_deprecated(old);
     split_peers();
     derive();
     check_together();
@@ -106,25 +71,18 @@ class Loader {
   }
 
  private:
-  /// A name under which a setting can be given, and the last value that was given under it.
-  struct Accepted {
-    const Key* key;
-    const Key* current;  ///< differs from `key` if the name is deprecated
-    std::optional<Value> value = {};
-    Source source = {};
-  };
-
   void read_settings(const File& file) {
     if (file.text.size() > file_bytes_max) {
       problems_.push_back(file.path + ": has more than " + std::to_string(file_bytes_max) + " bytes");
       return;
     }
-    if (model::is_utf16(file.text)) {
-      problems_.push_back(file.path + ": is in UTF-16; save it as UTF-8");
+    const auto text = model::text_of_file(file.text);
+    if (!text) {
+      problems_.push_back(file.path + ": " + text.error());
       return;
     }
-    if (model::without_blanks(file.text).empty()) loaded_.empty_file = file.path;
-    const auto read = read_toml(model::with_plain_lines(file.text));
+    if (model::without_blanks(*text).empty()) loaded_.empty_file = file.path;
+    const auto read = read_toml(*text);
     if (const auto* error = std::get_if<FileError>(&read)) {
       problems_.push_back(file.path + ":" + std::to_string(error->line) + ": is not TOML: " + error->message);
       return;
@@ -134,8 +92,7 @@ class Loader {
 
   void read_entry(const File& file, const FileEntry& entry) {
     const Source source{Source::Kind::file, file.path + ":" + std::to_string(entry.line)};
-    const auto found = accepted_.find(entry.name);
-    const Key* key = found == accepted_.end() ? nullptr : found->second.key;
+    const Key* key = find_key(entry.name, inputs_.keys);
     const auto* other = std::get_if<OtherType>(&entry.value);
     if (other != nullptr && other->name == table_type && is_section(entry.name, inputs_.keys)) return;
     if (key == nullptr) {
@@ -149,10 +106,8 @@ class Loader {
   }
 
   void read_variable(const std::string& name, const std::string& text) {
-    const Key* key = nullptr;
-    for (const auto& [key_name, candidate] : accepted_)
-      if (environment_name(*candidate.key) == name) key = candidate.key;
-    if (key == nullptr) {
+    const auto key = std::ranges::find(inputs_.keys, name, environment_name);
+    if (key == inputs_.keys.end()) {
       problems_.push_back("environment: " + unknown_variable(name, inputs_.keys));
       return;
     }
@@ -195,28 +150,7 @@ class Loader {
           setting + " = " + to_toml(value) +
           " is taken literally: only a shell expands ~ and variables such as $HOME. Write the full path");
     key.write(loaded_.settings, value);
-    Accepted& accepted = accepted_.at(key.name);
-    accepted.value = value;
-    accepted.source = source;
-    loaded_.sources.find(accepted.current->name)->second = source;
-  }
-
-  /// The environment replaces the file only under the same name. An operator who uses both names may not know that
-  /// they are one setting, so neither value may win silently.
-  void check_deprecated(const DeprecatedKey& deprecated) {
-    const Accepted& old = accepted_.at(deprecated.key.name);
-    if (!old.value) return;
-    const Accepted& current = accepted_.at(deprecated.replacement->name);
-    const auto given = [](const Accepted& one) {
-      return std::string(one.key->name) + " = " + to_toml(config::shown(*one.key, *one.value)) + " (" +
-             to_string(one.source) + ")";
-    };
-    if (current.value && *current.value != *old.value)
-      problems_.push_back(given(old) + " and " + given(current) +
-                          ": these are two names of one setting; remove the first, which is deprecated");
-    std::string warning = given(old) + " is deprecated; rename it to " + std::string(current.key->name);
-    if (old.source.kind == Source::Kind::environment) warning += " (" + environment_name(*current.key) + ")";
-    loaded_.warnings.push_back(std::move(warning));
+    loaded_.sources.find(key.name)->second = source;
   }
 
   /// An entry may be a whole list, as Eureka's `defaultZone` is.
@@ -290,7 +224,6 @@ class Loader {
   std::string pair(std::string_view a, std::string_view b) const { return shown(a) + " and " + shown(b); }
 
   const Inputs& inputs_;
-  std::map<std::string_view, Accepted> accepted_;
   Loaded loaded_;
   Problems problems_;
 };

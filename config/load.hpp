@@ -55,7 +55,7 @@ std::string to_string(const Source& source);
 struct Loaded {
   Settings settings;
   std::map<std::string, Source, std::less<>> sources;  ///< every key has one
-  std::vector<std::string> warnings = {};              ///< about deprecated keys and doubtful values
+  std::vector<std::string> warnings = {};              ///< about doubtful values
   Keys keys = general_keys();                          ///< those of Inputs
   std::string empty_file = {};                         ///< the path of the file, if that has nothing but white space
 };

@@ -38,7 +38,6 @@ struct Tls {
 struct Access {
   std::string tokens_file;
   std::vector<std::string> anonymous_roles;
-  std::string pattern_matching = "auto";
   unsigned failures_per_minute = 60;
 };
 

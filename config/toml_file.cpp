@@ -6,8 +6,6 @@
 
 #include <toml++/toml.h>
 
-#include "proto/model/ascii.hpp"
-
 namespace muster::config {
 namespace {
 
@@ -97,49 +95,9 @@ std::optional<FileError> refuse_depth(std::string_view text) {
   return std::nullopt;
 }
 
-/// Returns the value in a line of the form `key = value  # comment`, unless it is a string, a list or a table.
-std::string_view bare_value(std::string_view line) {
-  const std::size_t equals = line.find_first_of("=#\"'");
-  if (equals == std::string_view::npos || line[equals] != '=') return {};
-  line = line.substr(0, line.find('#'));
-  const std::size_t begin = line.find_first_not_of(" \t", equals + 1);
-  if (begin == std::string_view::npos || std::string_view("\"'[{").find(line[begin]) != std::string_view::npos)
-    return {};
-  return line.substr(begin, line.find_last_not_of(" \t") + 1 - begin);
-}
-
-std::vector<std::string_view> lines_in(std::string_view text) {
-  std::vector<std::string_view> out;
-  for (std::size_t begin = 0; begin < text.size(); begin += out.back().size() + 1)
-    out.push_back(text.substr(begin, text.find('\n', begin) - begin));
-  return out;
-}
-
-/// Templates in Python and PowerShell write True and False.
-std::string with_lower_case_booleans(std::string_view text) {
-  std::string out(text);
-  for (const std::string_view line : lines_in(text)) {
-    const std::string_view value = bare_value(line);
-    if (const std::string word = model::to_lower(value); word == "true" || word == "false")
-      out.replace(static_cast<std::size_t>(value.data() - text.data()), word.size(), word);
-  }
-  return out;
-}
-
-/// For a value without quotes, the library only says what it expected next, and repeats text that may be a secret.
-FileError explained(const toml::parse_error& error, std::string_view text) {
-  const std::uint32_t number = error.source().begin.line;
-  const std::string description(error.description());
-  const auto lines = lines_in(text);
-  if (description.find("utf-8") != std::string::npos) return {"it is not in UTF-8; save it as UTF-8", number};
-  if (number == 0 || number > lines.size()) return {description, number};
-  if (lines[number - 1].find("\xc2\xa0") != std::string_view::npos)
-    return {"the line has a no-break space (U+00A0); replace it by a space", number};
-  const std::string_view value = bare_value(lines[number - 1]);
-  const bool in_value = !value.empty() && lines[number - 1].data() + error.source().begin.column > value.data();
-  if (!in_value || description.find("redefine") != std::string::npos) return {description, number};
-  return {"only true, false and digits need no quotes; put text, and a number with a unit, in straight double quotes",
-          number};
+/// The library repeats a number that is too large, which may be a secret without its quotes.
+std::string without_number(std::string_view description) {
+  return std::string(description.contains("' is not representable") ? "a number has more than 64 bits" : description);
 }
 
 }  // namespace
@@ -148,9 +106,9 @@ std::variant<std::vector<FileEntry>, FileError> read_toml(std::string_view text)
   if (auto error = refuse_depth(text)) return *error;
   std::vector<FileEntry> entries;
   try {
-    collect(toml::parse(with_lower_case_booleans(text)), "", 0, entries);
+    collect(toml::parse(text), "", 0, entries);
   } catch (const toml::parse_error& error) {  // Debian's build of the library throws exceptions
-    return explained(error, text);
+    return FileError{without_number(error.description()), error.source().begin.line};
   }
   std::stable_sort(entries.begin(), entries.end(),
                    [](const FileEntry& a, const FileEntry& b) { return a.line < b.line; });

@@ -54,7 +54,7 @@ struct AccessSettings {
   unsigned failures_per_minute = 60;                        ///< for each address and reason
   std::array<unsigned, traffic_names.size()> per_second{};  ///< for each identity, by Traffic; 0 means no limit
   bool limit_without_tokens = false;
-  Matching matching = Matching::whole;  ///< for all APIs, since they share the services
+  Matching matching = Matching::by_parts;  ///< for all APIs, since they share the services
   std::vector<model::IpNetwork> trusted_proxies;
 };
 

@@ -15,8 +15,6 @@ namespace muster::api {
 /// Until when, and from where, a line of the tokens file is valid. The line says so with these words:
 ///
 ///     expires:2030-06-30  expires:2030-06-30T12:00:00+02:00  from:10.0.0.0/8,2001:db8::/32
-///
-/// A release without limits takes them for wrong roles, and so refuses the file.
 struct TokenLimits {
   static constexpr std::size_t networks_max = 64;
 

@@ -121,15 +121,6 @@ bool has_limit_in_comment(std::string_view line, const std::vector<std::string>&
   });
 }
 
-/// Whether a release without limits would accept a line that has some, since it takes them for a part of a pattern.
-bool hides_limit_in_role(std::string_view line, const std::vector<std::string>& words) {
-  if (words.size() < 3 || std::none_of(words.begin() + 2, words.end(), TokenLimits::is_limit)) return false;
-  const std::vector<std::string> plain = plain_words_in(line);
-  Roles roles;
-  return plain.size() > 2 &&
-         std::all_of(plain.begin() + 2, plain.end(), [&](const std::string& word) { return roles.add(word); });
-}
-
 /// Whether a line has a word that is meant as a limit.
 bool has_limits(const std::string& text) {
   std::istringstream lines{text};
@@ -141,12 +132,12 @@ bool has_limits(const std::string& text) {
 }  // namespace
 
 std::variant<Tokens, std::string> Tokens::parse(std::string_view text) {
-  const std::string lines = model::with_plain_lines(text);
-  auto parsed = parse_lines(lines, words_in);
-  if (std::holds_alternative<Tokens>(parsed) || has_limits(lines)) return parsed;
+  const auto lines = model::text_of_file(text);
+  if (!lines) return "the file " + lines.error();
+  auto parsed = parse_lines(*lines, words_in);
+  if (std::holds_alternative<Tokens>(parsed) || has_limits(*lines)) return parsed;
   // Releases before 0.2.0 know no quotes, and end lines only at LF. Their files stay valid.
-  constexpr std::string_view mark = "\xef\xbb\xbf";
-  if (text.starts_with(mark)) text.remove_prefix(mark.size());
+  if (text.starts_with(model::byte_order_mark)) text.remove_prefix(model::byte_order_mark.size());
   auto plain = parse_lines(std::string(text), plain_words_in);
   const Tokens* const tokens = std::get_if<Tokens>(&plain);
   // A wrong file with only CR as line ends must not pass as one long comment, which would revoke all tokens.
@@ -161,9 +152,7 @@ std::variant<Tokens, std::string> Tokens::parse_lines(const std::string& text, S
   std::string line;
   for (int number = 1; std::getline(lines, line); ++number) {
     const std::vector<std::string> words = split(line);
-    std::string problem = out.add(words, patterns);
-    if (problem.empty() && hides_limit_in_role(line, words))
-      problem = "a limit follows a pattern after a no-break space or a comma; put a plain space between them";
+    const std::string problem = out.add(words, patterns);
     if (!problem.empty()) return "line " + std::to_string(number) + ": " + problem;
     if (out.doubt_.empty() && !words.empty() && has_limit_in_comment(line, words))
       out.doubt_ = "line " + std::to_string(number) + ": a limit of " + words[0] +
@@ -262,23 +251,6 @@ std::string Tokens::fingerprint() const {
     const bool is_first = spellings_.at(model::to_lower(name)) == name;
     add_roles((is_first ? "cert:" : "later cert:") + name, identity);
   }
-  std::string all;
-  for (const std::string& line : lines) all += line;
-  return token_hash(all);
-}
-
-std::string Tokens::partial_fingerprint() const {
-  std::set<std::string> lines;
-  const auto add_line = [&](const std::string& proof, const Identity& identity) {
-    const Roles& roles = identity.roles;
-    std::string line = proof + "\n" + identity.name + (roles.allow(Role::read_all) ? " read" : "") +
-                       (roles.allow(Role::operate_all) ? " operate" : "");
-    for (const std::string& pattern : std::set<std::string>(roles.patterns().begin(), roles.patterns().end()))
-      line += " register:" + pattern;
-    lines.insert(line + "\n");
-  };
-  for (const auto& [index, identity] : by_hash_) add_line(identity.proof, identity);
-  for (const auto& [name, identity] : by_certificate_) add_line(std::string(certificate_prefix) + name, identity);
   std::string all;
   for (const std::string& line : lines) all += line;
   return token_hash(all);

@@ -34,8 +34,8 @@ struct Identity {
 /// a colon, may be in quotes: `cert:"Shop Service"`.
 class Tokens {
  public:
-  /// Returns the tokens, or what is wrong in which line. The message never repeats the line, since somebody may have
-  /// pasted a token there.
+  /// Takes the bytes of the file. Returns the tokens, or what is wrong in which line. The message never repeats the
+  /// line, since somebody may have pasted a token there.
   static std::variant<Tokens, std::string> parse(std::string_view text);
 
   /// These return null if there is no such line. They ignore its limits. The result is valid as long as this object.
@@ -53,8 +53,6 @@ class Tokens {
   bool has_expiries() const { return !expiries_.empty(); }
   /// A hash of all that the file says. It does not depend on how lines are written, or on an order that has no effect.
   std::string fingerprint() const;
-  /// The fingerprint as release 0.2.0 makes it. It leaves out `replicate` and the order of certificate names.
-  std::string partial_fingerprint() const;
   std::size_t size() const { return by_hash_.size() + by_certificate_.size(); }
   /// A warning about the first role that is valid, but hardly what its author has meant. Empty if there is none.
   const std::string& doubt() const { return doubt_; }

@@ -5,43 +5,24 @@
 #include <string_view>
 #include <utility>
 
-#include "server/app/settings/settings_map.hpp"
 #include "server/net/peers/handshake.hpp"
 #include "server/parts/interface/all_keys.hpp"
 
 namespace muster::app {
 namespace {
 
-// Release 0.2.0 compares the partial fingerprint of the tokens, under the name of the setting. So the whole one needs a
-// name that it ignores. Operators see only the first name.
 constexpr const char* tokens_name = "access.tokens_file";
-constexpr const char* whole_tokens_name = "access.tokens_file.whole";
-constexpr const char* matching_name = "access.pattern_matching";
-constexpr const char* checks_ca_name = "checks.ca_file";
-constexpr const char* cluster_allow_name = "cluster.allow";
-
-/// What follows if a peer's release lacks this setting.
-const char* consequence_of_lacking(std::string_view name) {
-  if (name == checks_ca_name) return "its checks verify no certificate";
-  return name == cluster_allow_name ? "it accepts nodes from any address" : "what its clients do is not passed on";
-}
+/// Only a node with a tokens file sends this digest. Release 0.7.0 has another fingerprint under `tokens_name`.
+constexpr const char* tokens_digest_name = "access.tokens_file.whole";
 
 }  // namespace
 
 void SettingsComparison::set_own(const config::Settings& settings, const api::Tokens* tokens) {
   values_.clear();
-  values_[tokens_name] = tokens != nullptr ? tokens->partial_fingerprint() : std::string();
-  if (tokens != nullptr) {  // otherwise there are no patterns to match
-    values_[whole_tokens_name] = tokens->fingerprint();
-    values_[matching_name] = access_settings(settings).matching == api::Matching::by_parts ? "by_parts" : "whole";
-  }
-  values_[checks_ca_name] = settings.checks.ca_file.empty() ? "" : "set";  // its path may differ
-  needed_.clear();
-  if (!settings.checks.ca_file.empty()) needed_.emplace_back(checks_ca_name);
+  if (tokens != nullptr) values_[tokens_digest_name] = tokens->fingerprint();
+  values_["checks.ca_file"] = settings.checks.ca_file.empty() ? "" : "set";  // its path may differ
   for (const config::Key& key : parts::all_keys()) {
     if (key.in_cluster == config::InCluster::may_differ) continue;
-    if (key.in_cluster == config::InCluster::equal_and_known && key.read(settings) != config::default_value(key))
-      needed_.emplace_back(key.name);
     config::Value value = config::shown(key, key.read(settings));  // not even a digest of a password is sent
     if (auto* const list = std::get_if<config::Texts>(&value)) std::sort(list->begin(), list->end());
     values_[std::string(key.name)] = config::to_toml(value);
@@ -67,18 +48,6 @@ void SettingsComparison::link_up(const model::Origin& peer, std::string address,
   update(added);
 }
 
-void SettingsComparison::link_up_without_digests(const model::Origin& peer, std::string address) {
-  link_up(peer, std::move(address), {});
-  peers_[peer].compares = false;
-}
-
-std::vector<std::string> SettingsComparison::lacking(const Peer& peer) const {
-  std::vector<std::string> out;
-  for (const std::string& name : needed_)
-    if (peer.received ? !peer.received->digests.contains(name) : !peer.compares) out.push_back(name);
-  return out;
-}
-
 void SettingsComparison::receive(const model::Origin& peer, peer::SettingDigests digests) {
   if (const auto found = peers_.find(peer); found != peers_.end()) found->second.received = std::move(digests);
 }
@@ -86,7 +55,7 @@ void SettingsComparison::receive(const model::Origin& peer, peer::SettingDigests
 std::map<model::Origin, peer::SettingDigests> SettingsComparison::take_unsent() {
   std::map<model::Origin, peer::SettingDigests> out;
   for (auto& [origin, peer] : peers_)
-    if (peer.compares && !std::exchange(peer.sent, true)) out[origin] = peer.own;
+    if (!std::exchange(peer.sent, true)) out[origin] = peer.own;
   return out;
 }
 
@@ -94,10 +63,12 @@ std::map<model::Origin, peer::SettingDigests> SettingsComparison::take_unsent() 
 std::vector<std::string> SettingsComparison::differing(const Peer& peer) {
   if (!peer.received) return {};
   std::set<std::string> names;
+  if (peer.own.digests.contains(tokens_digest_name) != peer.received->digests.contains(tokens_digest_name))
+    names.insert(tokens_name);
   for (const auto& [name, digest] : peer.own.digests) {
     const auto other = peer.received->digests.find(name);
     if (other != peer.received->digests.end() && other->second != digest)
-      names.insert(name == whole_tokens_name ? tokens_name : name);
+      names.insert(name == tokens_digest_name ? tokens_name : name);
   }
   return {names.begin(), names.end()};
 }
@@ -123,9 +94,6 @@ std::vector<std::string> SettingsComparison::take_new_warnings(Time now) {
     if (!names.empty())
       warning = "settings differ node=" + peer.address + " settings=" + names +
                 ": clients get other results there than here. Give all nodes the same values and tokens";
-    if (const std::vector<std::string> unknown = lacking(peer); !unknown.empty())
-      warning += (warning.empty() ? "" : ". ") + ("node=" + peer.address) + " runs a release without " +
-                 unknown.front() + ": " + consequence_of_lacking(unknown.front()) + ". Upgrade it";
     if (!warning.empty() && warning != peer.warning) out.push_back(warning);
     peer.warning = std::move(warning);
   }

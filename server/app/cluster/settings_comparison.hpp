@@ -27,8 +27,6 @@ class SettingsComparison final : public parts::Reporter {
 
   /// `address` names the peer in warnings.
   void link_up(const model::Origin& peer, std::string address, const peer::Code& key);
-  /// The peer runs a release that compares no settings.
-  void link_up_without_digests(const model::Origin& peer, std::string address);
   void link_down(const model::Origin& peer) { peers_.erase(peer); }
   void receive(const model::Origin& peer, peer::SettingDigests digests);
   /// Returns the digests that each peer has yet to get.
@@ -47,18 +45,15 @@ class SettingsComparison final : public parts::Reporter {
     std::string key;
     peer::SettingDigests own;
     bool sent = false;
-    bool compares = true;
     std::optional<peer::SettingDigests> received;
     std::map<std::string, Time> differing_since;
     std::string warning;
   };
 
   void update(Peer& peer) const;
-  std::vector<std::string> lacking(const Peer& peer) const;
   static std::vector<std::string> differing(const Peer& peer);
 
   std::map<std::string, std::string> values_;
-  std::vector<std::string> needed_;  ///< settings in use that work only if every node knows them
   std::map<model::Origin, Peer> peers_;
 };
 

@@ -15,8 +15,7 @@ SecretFile read_secret_file(const std::string& setting, const std::string& path,
   if (file.error != 0)
     return {.problem = name + " cannot be read: " + config::input_error_text(file.error) +
                        "; check the path and the rights of the user that musterd runs as"};
-  if (may_be_empty && file.text.find_first_not_of(" \t\r\n") == std::string::npos) return {};
-  SecretFile out = parse_secret_file(file.text);
+  SecretFile out = parse_secret_file(file.text, may_be_empty);
   if (!out.problem.empty()) out.problem = name + ": " + out.problem;
   if (!out.warning.empty()) out.warning = name + ": " + out.warning;
   return out;
@@ -39,10 +38,8 @@ ClusterSecrets ClusterSecrets::read(const config::Cluster& settings) {
 }
 
 std::vector<std::string> ClusterSecrets::others() const {
-  std::vector<std::string> out;
-  for (const std::string& other : {accepted.secret, own.with_mark, accepted.with_mark})
-    if (!own.secret.empty() && !other.empty() && other != own.secret) out.push_back(other);
-  return out;
+  if (own.secret.empty() || accepted.secret.empty() || accepted.secret == own.secret) return {};
+  return {accepted.secret};
 }
 
 std::vector<std::string> ClusterSecrets::warnings() const {

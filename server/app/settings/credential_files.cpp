@@ -18,8 +18,15 @@ void add_file(FileTexts& out, const std::string& setting, const std::string& pat
                   ". Check the path and the rights of the user that musterd runs as";
   else if (text.size() > credential_bytes_max)
     out.problem = setting + " " + path + " must not be longer than 4 MiB";
-  else if (model::is_utf16(text))
-    out.problem = setting + " " + path + " is in UTF-16; save it as UTF-8";
+}
+
+void add_pem(FileTexts& out, const std::string& setting, const std::string& path) {
+  add_file(out, setting, path);
+  if (path.empty() || !out.problem.empty()) return;
+  if (auto text = model::text_of_file(out.texts.back()))
+    out.texts.back() = std::move(*text);
+  else
+    out.problem = setting + " " + path + " " + text.error();
 }
 
 }  // namespace
@@ -32,17 +39,17 @@ FileTexts read_tokens_file(const std::string& path) {
 
 TlsFiles read_tls_files(const config::Tls& settings) {
   TlsFiles out;
-  add_file(out.certificate, "tls.certificate_file", settings.certificate_file);
-  add_file(out.certificate, "tls.key_file", settings.key_file);
-  add_file(out.authorities, "tls.client_ca_file", settings.client_ca_file);
+  add_pem(out.certificate, "tls.certificate_file", settings.certificate_file);
+  add_pem(out.certificate, "tls.key_file", settings.key_file);
+  add_pem(out.authorities, "tls.client_ca_file", settings.client_ca_file);
   return out;
 }
 
 TlsFiles read_tls_files(const config::Checks& settings) {
   TlsFiles out;
-  add_file(out.certificate, "checks.certificate_file", settings.certificate_file);
-  add_file(out.certificate, "checks.key_file", settings.key_file);
-  add_file(out.authorities, "checks.ca_file", settings.ca_file);
+  add_pem(out.certificate, "checks.certificate_file", settings.certificate_file);
+  add_pem(out.certificate, "checks.key_file", settings.key_file);
+  add_pem(out.authorities, "checks.ca_file", settings.ca_file);
   return out;
 }
 

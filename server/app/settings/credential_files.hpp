@@ -34,7 +34,8 @@ struct TlsFiles {
 
 using TokensPtr = std::shared_ptr<const api::Tokens>;
 
-/// These may block on the disk. Without a path in the settings, there are no texts.
+/// These may block on the disk. Without a path in the settings, there are no texts. The tokens file is given
+/// byte for byte, since `musterd token` changes it in place.
 FileTexts read_tokens_file(const std::string& path);
 TlsFiles read_tls_files(const config::Tls& settings);
 TlsFiles read_tls_files(const config::Checks& settings);

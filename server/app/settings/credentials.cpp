@@ -42,6 +42,11 @@ std::string not_yet_valid(const net::TlsContext& tls) {
          ". Check the clock, or wait until then";
 }
 
+bool is_blank_file(std::string_view bytes) {
+  const auto text = model::text_of_file(bytes);
+  return text && model::without_blanks(*text).empty();
+}
+
 std::string tokens_warning(const std::string& problem) {
   return problem + ". Until the file is corrected, the earlier tokens stay valid, including those that you removed";
 }
@@ -143,7 +148,7 @@ void Credentials::apply_tokens(const FileTexts& files) {
   if (files == state_.tokens.files) return;
   auto made = tokens_of(files);
   // A full disk or a failed copy leaves an empty file.
-  if (files.problem.empty() && !files.texts.empty() && model::without_blanks(files.texts.front()).empty() &&
+  if (files.problem.empty() && !files.texts.empty() && is_blank_file(files.texts.front()) &&
       state_.tokens.value->size() > 0)
     made = "access.tokens_file " + tokens_file_ + " is empty. To revoke all tokens, leave a comment in it";
   if (!update_from(state_.tokens, files, std::move(made))) return;

@@ -5,7 +5,6 @@
 #include "config/keys.hpp"
 #include "proto/model/ascii.hpp"
 #include "proto/model/peer_address.hpp"
-#include "proto/model/text_file.hpp"
 #include "server/api/http/content.hpp"
 
 namespace muster::app {
@@ -35,14 +34,11 @@ std::string problem_of_peer(const std::string& entry, bool tls) {
 }  // namespace
 
 PeersFile parse_peers_file(std::string_view text, bool tls) {
-  if (model::is_utf16(text)) return {{}, {"is in UTF-16; save it as UTF-8"}};
-  const std::string lines = model::with_plain_lines(text);
-  text = lines;
   const config::Key& key = *config::find_key("cluster.peers");
   PeersFile out;
   for (std::size_t number = 1; !text.empty(); ++number) {
     const auto end = text.find('\n');
-    const std::string_view line = api::trimmed(without_comment(text.substr(0, end)), " \t\r");
+    const std::string_view line = api::trimmed(without_comment(text.substr(0, end)), " \t");
     text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
     if (line.empty()) continue;
     const std::string where = "line " + std::to_string(number) + ": ";

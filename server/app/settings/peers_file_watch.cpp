@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "config/input_file.hpp"
+#include "proto/model/text_file.hpp"
 #include "server/app/process/file_reports.hpp"
 #include "server/app/settings/peers_file.hpp"
 
@@ -54,13 +55,16 @@ std::vector<peer::Fault> PeersFileWatch::faults() const {
 }
 
 PeersFileWatch::Found PeersFileWatch::read(const std::string& path) {
-  config::BoundedFile file = config::read_input_file(path, file_bytes_max + 1);
+  const config::BoundedFile file = config::read_input_file(path, file_bytes_max + 1);
   Found found;
-  found.text = std::move(file.text);
   if (file.error != 0)
     found.problem = "cannot be read: " + config::input_error_text(file.error);
-  else if (found.text.size() > file_bytes_max)
+  else if (file.text.size() > file_bytes_max)
     found.problem = "is longer than " + std::to_string(file_bytes_max) + " bytes";
+  else if (auto text = model::text_of_file(file.text))
+    found.text = std::move(*text);
+  else
+    found.problem = std::move(text.error());
   return found;
 }
 

@@ -1,21 +1,9 @@
 #include "server/app/settings/settings_map.hpp"
 
-#include <algorithm>
-
 #include "server/api/http/browser_check.hpp"
 #include "server/parts/parts.hpp"
 
 namespace muster::app {
-namespace {
-
-api::Matching pattern_matching(const config::Settings& settings) {
-  const std::string& wanted = settings.access.pattern_matching;
-  const bool has_such_names =
-      std::ranges::any_of(parts::Parts::configured(settings), &parts::PartKind::names_have_parts);
-  return wanted == "by_parts" || (wanted == "auto" && has_such_names) ? api::Matching::by_parts : api::Matching::whole;
-}
-
-}  // namespace
 
 std::vector<model::IpNetwork> networks(const std::vector<std::string>& texts) {
   std::vector<model::IpNetwork> out;
@@ -122,7 +110,6 @@ api::v1::Settings v1_settings(const config::Settings& settings) {
 api::AccessSettings access_settings(const config::Settings& settings) {
   api::AccessSettings out;
   for (const std::string& role : settings.access.anonymous_roles) out.anonymous.add(role);
-  out.matching = pattern_matching(settings);
   out.require_certificate = settings.tls.require_client_certificate;
   out.failures_per_minute = settings.access.failures_per_minute;
   const config::RateLimits& rates = settings.rate_limits;

@@ -22,6 +22,13 @@ std::string write_problem(const std::string& path, int error) {
   return "--file " + path + " cannot be written: " + std::generic_category().message(error);
 }
 
+/// As tokens_of(), but for a file whose bytes are to be searched and changed.
+std::variant<TokensPtr, std::string> editable_tokens_of(const FileTexts& file, const std::string& path) {
+  if (file.problem.empty() && model::is_utf16(file.texts.front()))
+    return "--file " + path + " is in UTF-16; save it as UTF-8";
+  return tokens_of(file);
+}
+
 /// A line may be valid alone but mean something else in its file. So `valid` has the last word.
 TokenLines token_lines_in(std::string_view text, const char* line_ends,
                           const std::map<std::string, api::Identity>& valid) {
@@ -52,7 +59,7 @@ std::string comment_for(const TokenLine& line) {
 std::variant<TokenLines, std::string> read_token_lines(const std::string& path) {
   if (path.empty()) return "--file must not be empty";
   const FileTexts file = read_tokens_file(path);
-  const auto tokens = tokens_of(file);
+  const auto tokens = editable_tokens_of(file, path);
   if (const auto* problem = std::get_if<std::string>(&tokens)) return *problem;
   const auto valid = std::get<TokensPtr>(tokens)->by_proof();
   for (const char* line_ends : {"\r\n", "\n"})  // see Tokens::parse()
@@ -66,7 +73,7 @@ std::string append_token(const std::string& path, std::string line) {
   if (!file.is_open()) return write_problem(path, errno);
   ::flock(file.get(), LOCK_EX);  // several of these commands may run at once
   const FileTexts before = read_tokens_file(path);
-  const auto tokens = tokens_of(before);
+  const auto tokens = editable_tokens_of(before, path);
   if (const auto* problem = std::get_if<std::string>(&tokens)) return *problem;
   const std::string& text = before.texts.front();
   if (!text.empty() && !text.ends_with('\n')) line.insert(line.begin(), '\n');

@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <ctime>
 
-#include "proto/model/text_file.hpp"
 #include "proto/v1/json_writer.hpp"
 
 namespace muster::net {
@@ -83,7 +82,7 @@ bool have_one_issuer(const X509* a, const X509* b) {
 std::vector<Certificate> read_certificates(std::string_view text) {
   // Vault writes no line end after a certificate, so `cat` puts the next one into the same line.
   constexpr std::string_view joined = "----------BEGIN";
-  std::string lines = model::with_plain_lines(text);
+  std::string lines(text);
   for (std::size_t at = lines.find(joined); at != std::string::npos; at = lines.find(joined, at))
     lines.insert(at + 5, "\n");
   const std::unique_ptr<BIO, int (*)(BIO*)> reader(BIO_new_mem_buf(lines.data(), static_cast<int>(lines.size())),

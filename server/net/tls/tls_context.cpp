@@ -10,8 +10,6 @@
 #include <new>
 #include <vector>
 
-#include "proto/model/text_file.hpp"
-
 namespace muster::net {
 namespace {
 
@@ -256,8 +254,7 @@ std::string use_certificate(SSL_CTX* context, const std::vector<Certificate>& ch
   if (!usable) return certificate_file + " cannot be used: " + take_tls_error() + ". Get a new certificate";
 
   const std::unique_ptr<EVP_PKEY, void (*)(EVP_PKEY*)> key(
-      PEM_read_bio_PrivateKey(reader_of(model::with_plain_lines(key_text)).get(), nullptr, no_password, nullptr),
-      EVP_PKEY_free);
+      PEM_read_bio_PrivateKey(reader_of(key_text).get(), nullptr, no_password, nullptr), EVP_PKEY_free);
   if (!key) return key_file + " must have a private key in PEM format, without a password";
   if (SSL_CTX_use_PrivateKey(context, key.get()) != 1 || SSL_CTX_check_private_key(context) != 1)
     return key_file + " must have the key of the first certificate in " + certificate_file;

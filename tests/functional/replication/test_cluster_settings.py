@@ -54,13 +54,11 @@ class Secrets(ClusterTest):
             self.linked(1, member)
             eventually(SOON_S, lambda: self.assertEqual(thief.entry(nodes[0].address)["state"], "refused"))
 
-    def test_a_comment_is_not_the_secret_and_gets_a_warning(self):
+    def test_a_comment_is_not_the_secret(self):
         def start(name, text, *peers):
             config = f'[cluster]\nsecret_file = "{self.write(name, text)}"\n'
             return self.node(peers=peers, config=config).start(wait_ready=False)
         first = start("first", f"\ufeff# Ansible managed\r\n{OLD}\r\n")
-        first.wait_for_log("warning .*cluster.secret_file .* not in the first line")
-        self.assertIn("not in the first line", str(first.get("/v1/node").json()["warnings"]))
         stranger = start("stranger", f"\ufeff# Ansible managed\r\n{NEW}\r\n", first.address)
         self.linked(1, start("plain", OLD, first.address))
         eventually(SOON_S, lambda: self.assertEqual(stranger.entry(first.address)["state"], "refused"))
@@ -132,11 +130,15 @@ class Proxies(ClusterTest):
                    "the reason")
 
     def test_the_name_is_sent_as_sni(self):
-        names, context = [], ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-        context.load_cert_chain(self.credentials.certificate, self.credentials.key)
-        context.sni_callback = lambda _socket, name, _context: names.append(name)
-        context.wrap_socket(self.dialed_by_name(credentials=self.credentials)[2], server_side=True).close()
-        self.assertEqual(names, ["localhost"])
+        """The callback runs for each hello. A server asks for a second one if the first has no key for its group, and
+        the system's OpenSSL settings may prefer any group. So the test chooses it."""
+        for group, hellos in ("X25519", 1), ("P-384", 2):
+            names, context = [], ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.set_groups(group)
+            context.load_cert_chain(self.credentials.certificate, self.credentials.key)
+            context.sni_callback = lambda _socket, name, _context, names=names: names.append(name)
+            context.wrap_socket(self.dialed_by_name(credentials=self.credentials)[2], server_side=True).close()
+            self.assertEqual(names, ["localhost"] * hellos, group)
 
     def test_nodes_list_the_urls_that_their_peers_announce(self):
         config = f'[cluster]\nsecret = "{OLD}"\nadvertise_url = '
@@ -185,27 +187,14 @@ class Differences(ClusterTest):
             self.credentials.write()
             self.differ(nodes, names)
 
-    def test_nodes_show_that_they_match_patterns_differently_until_the_setting_agrees(self):
+    def test_no_pattern_reaches_another_namespace_at_a_node_with_or_without_nacos(self):
         token = {"Authorization": "Bearer " + self.credentials.token("shop", "register:shop-*")}
         first, second = self.pair("--nacos-listen", "127.0.0.1:0", credentials=self.credentials)
         nodes = first, second.start()
-
-        def allowed():
-            target = "/v1/services/shop-dev@@g@@pay/instances/a"
-            return [node.request("PUT", target, token, {"port": 9}).status != 403 for node in nodes]
-
-        self.assertEqual(allowed(), [True, False])
-        self.differ(nodes, ["access.pattern_matching"])
-        for at_first, at_second, allows in ("by_parts", "auto", False), ("auto", "whole", True):
-            for node, value in (first, at_first), (second, at_second):
-                node.write_config(SECRET + f'[access]\npattern_matching = "{value}"\n')
-                self.reload(node)
-            self.assertEqual(allowed(), [allows, allows])
-            self.differ(nodes, [])
-
-    def test_without_tokens_it_does_not_matter_how_patterns_match(self):
-        first, second = self.pair("--nacos-listen", "127.0.0.1:0")
-        self.differ((first, second.start()), [])
+        for node in nodes:
+            response = node.request("PUT", "/v1/services/shop-dev@@g@@pay/instances/a", token, {"port": 9})
+            self.assertEqual(response.status, 403)
+        self.differ(nodes, [])
 
 
 if __name__ == "__main__":

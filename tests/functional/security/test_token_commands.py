@@ -52,6 +52,15 @@ class TokenCommands(TeamsTest):
             self.token("revoke", "c")
             self.assertEqual(self.names(), ["b"])
 
+    def test_a_file_in_utf16_is_read_by_nodes_but_not_changed(self) -> None:
+        token = self.token("new", "shop", "--role", "read:shop").stdout.strip()
+        saved = self.tokens_file.read_text().replace("read:shop", "read").encode("utf-16")
+        self.tokens_file.write_bytes(saved)
+        self.soon(lambda: self.assertIn("read", self.ask(token, "GET", "/v1/whoami").json().get("roles", [])))
+        for words in (["new", "pay", "--role", "read"], ["revoke", "shop"]):
+            self.assertIn("is in UTF-16; save it as UTF-8", self.token(*words, code=2).stderr)
+        self.assertEqual(self.tokens_file.read_bytes(), saved)
+
     def test_roles_with_patterns_get_no_warning_and_wrong_ones_are_refused(self) -> None:
         for role in ("read:a*", "OPERATE:*", "read,register:a*"):
             self.assertNotIn("Warning", self.token("new", "a", "--role", role).stderr)

@@ -200,8 +200,7 @@ class Operators(LimitsTest):
         for limit, problem in (("expires:30.06.2999", "expires: must be"), ("from:", "from: must be"),
                                ("expires:2999-01-01 expires:2999-01-02", "it has expires: twice"),
                                ("from:127.0.0.1,10.0.0.300", "word 5 is no role"),
-                               ("register:a\u00a0expires:soon", "expires: must be"),
-                               ("register:a\u00a0expires:2999-01-01", "a limit follows a pattern after a no-break")):
+                               ("register:a\u00a0expires:soon", "expires: must be")):
             self.write_tokens({"shop": f"read {limit}"})
             self.soon(lambda problem=problem: self.assertIn(f"line 2: {problem}", self.alerts()))
             self.assertEqual(self.call("shop")[0], 401)

@@ -143,7 +143,7 @@ TEST_CASE("a value gives what was meant, in the file and in a variable") {
 }
 
 TEST_CASE("a file from any editor or template is read") {
-  const Settings settings = good(file("\xef\xbb\xbf# a\rinsecure = True # b\r\n\xef\xbb\xbf[http]\n"
+  const Settings settings = good(file("\xef\xbb\xbf# a\rinsecure = true # b\r\n\xef\xbb\xbf[http]\n"
                                       "public_urls = [\" https://a/, https://b/\"]"))
                                 .settings;
   CHECK(settings.insecure);
@@ -167,11 +167,12 @@ TEST_CASE("the error for a bad file names the line, the key and the allowed valu
       {"lease.duration_s = \"9223372036854775807d\"", "must be a whole number"},
       {"http.body_bytes = \"1MB\"", "the units that it may have are B, KiB, MiB, GiB"},
       {"limits.instances = \"100.000\"", "without dots or commas"},
-      {"lease.duration_s = 90s", "m.toml:1: is not TOML: only true, false and digits need no quotes; put text"},
-      {"log.level = \xe2\x80\x9cwarn\xe2\x80\x9d", "in straight double quotes"},
-      {"insecure\xc2\xa0= true", "no-break space"},
-      {"# caf\xe9\n", "save it as UTF-8"},
-      {"\xff\xfe#", "m.toml: is in UTF-16"},
+      {"lease.duration_s = 90s", "m.toml:1: is not TOML: "},
+      {"\ninsecure = True", "m.toml:2: is not TOML: Error while parsing boolean: expected 'true'"},
+      {"log.level = \xe2\x80\x9cwarn\xe2\x80\x9d", "m.toml:1: is not TOML: "},
+      {"insecure\xc2\xa0= true", "\\u00A0"},
+      {"# caf\xe9\n", "utf-8"},
+      {"\xff\xfe#", "m.toml: begins in UTF-16"},
       {"http.trusted_proxies = [\"\"]", "entry \"\" must be an IP address"},
       {"http.public_urls = \"https://me:1,b c@a\"", "= \"https://me:***@a\" must have no user names or passwords"},
       {"[lease]\n\nduration_s = 0", "m.toml:3: lease.duration_s = 0 must be 2 to 86400"},
@@ -205,7 +206,7 @@ TEST_CASE("the error for a bad file names the line, the key and the allowed valu
       {"insecure = true\ninsecure = false", "m.toml:2: is not TOML"},
       {"listen = \"\xff\"", "is not TOML"},
       {"a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a = 1", "has more than 16 dots"},
-      {"[lease]\nduration_s = 99999999999999999999", "is not TOML"},
+      {"[lease]\nduration_s = 99999999999999999999", "is not TOML: a number has more than 64 bits\n"},
   };
   for (const Row& row : rows) {
     INFO(row.text);
@@ -234,6 +235,7 @@ TEST_CASE("the error for an unknown key that is like no other says where all key
       {"[lease]\nfoo = 1", "unknown key \"lease.foo\"; the keys in [lease] are interval_s, duration_s, "},
       {"[lease.more]\nx = 1", "unknown key \"lease.more\"; the keys in [lease] are interval_s, "},
       {"[self_preservation]\nfoo = 1", "the keys in [self_preservation] are enabled, "},
+      {"limits.overlay_bytes = 1", "unknown key \"limits.overlay_bytes\""},
       {"interval_s = 10", "did you mean \"lease.interval_s\"?"},
       {"[log]\ninterval_s = 10", "did you mean \"lease.interval_s\"?"},
   };
@@ -245,6 +247,7 @@ TEST_CASE("the error for an unknown key that is like no other says where all key
       {"MUSTER_FOO", "unknown variable \"MUSTER_FOO\"; config/musterd.toml explains every key"},
       {"MUSTER_LEASE_FOO", "the variables of its section are MUSTER_LEASE_INTERVAL_S, "},
       {"MUSTER_SELF_PRESERVATION_FOO", "the variables of its section are MUSTER_SELF_PRESERVATION_ENABLED, "},
+      {"MUSTER_HTTP_LONG_ANSWERS", "unknown variable \"MUSTER_HTTP_LONG_ANSWERS\""},
       {"MUSTER_DURATION_S", "did you mean \"MUSTER_LEASE_DURATION_S\"?"},
       {"MUSTER_DATADIR", "did you mean \"MUSTER_DATA_DIR\"?"},
       {"MUSTER_", "unknown variable \"MUSTER_\"; config/musterd.toml"},

@@ -39,9 +39,10 @@ TEST_CASE("limits count for the fingerprint, however they are written") {
   const auto fingerprint = [](const std::string& limits) {
     return std::get<Tokens>(Tokens::parse("a cert:a read " + limits)).fingerprint();
   };
-  CHECK(fingerprint("") == token_hash("cert:a\na read\n"));  // as in the releases without limits
+  CHECK(fingerprint("") == token_hash("cert:a\na read\n"));  // nodes of other releases compare it
   CHECK(fingerprint("from:10.1.2.3/8,::1 expires:2030-01-01") ==
         fingerprint("EXPIRES:2030-01-01T01:00:00+01:00 from:::1/128 from:::ffff:10.0.0.0/104"));
+  CHECK(fingerprint("register:a,expires:2030-01-01") == fingerprint("register:a expires:2030-01-01"));
   for (const char* other : {"", "from:10.0.0.0/9", "from:10.0.0.0/8 expires:2030-01-01"})
     CHECK(fingerprint("from:10.0.0.0/8") != fingerprint(other));
 }

@@ -5,7 +5,6 @@
 #include <catch2/catch.hpp>
 
 #include "server/net/peers/handshake.hpp"
-#include "server/parts/interface/all_keys.hpp"
 
 namespace muster {
 namespace {
@@ -34,18 +33,6 @@ struct ComparingNodes {
 
 }  // namespace
 
-TEST_CASE_METHOD(ComparingNodes, "a node with Java peers warns of a release that cannot have them") {
-  GENERATE(true, false) ? here.link_up_without_digests(other, "10.0.0.2:8761") : here.receive(other, {});
-  CHECK(here.take_new_warnings({}).empty());
-  config::Settings bridged;
-  config::find_key("eureka.peers", parts::all_keys())->write(bridged, config::Texts{"http://10.0.0.5/"});
-  here.set_own(bridged, nullptr);
-  const std::vector<std::string> warnings = here.take_new_warnings({});
-  REQUIRE(warnings.size() == 1);
-  CHECK_THAT(warnings[0], Catch::Contains("node=10.0.0.2:8761 runs a release without eureka.peers"));
-  CHECK(here.warnings() == warnings);
-}
-
 TEST_CASE_METHOD(ComparingNodes, "only what changes the results of clients counts as a difference") {
   CHECK(here.differences().empty());
   config::Settings settings;
@@ -60,8 +47,6 @@ TEST_CASE_METHOD(ComparingNodes, "only what changes the results of clients count
       GENERATE("", "a cert:a read register:x\nb cert:b read", "a cert:a read register:x register:y\nb cert:b operate"),
       settings);
   CHECK(differing() == std::vector<std::string>{"access.tokens_file", "lease.doubled_leases"});
-  here.receive(other, {{{"of.a_later_version", 1}}});
-  CHECK(differing().empty());
 }
 
 TEST_CASE_METHOD(ComparingNodes, "all that a tokens file says counts, under one name") {
@@ -80,22 +65,22 @@ TEST_CASE_METHOD(ComparingNodes, "all that a tokens file says counts, under one 
   }
 }
 
-TEST_CASE_METHOD(ComparingNodes, "release 0.2.0 gets the fingerprint that it makes itself, and sends no matching") {
-  const std::string text =
-      std::string("a cert:a register:y operate read register:x") + GENERATE(as<std::string>{}, "", " replicate");
+TEST_CASE_METHOD(ComparingNodes, "the digests of release 0.7.0 differ only if its tokens do") {
   const std::string key(peer::Code{}.size(), '\0');
-  const peer::Code code =
-      net::keyed_digest(key, "access.tokens_file=" + api::token_hash("cert:a\na read operate register:x register:y\n"));
+  const peer::Code code = net::keyed_digest(key, "access.tokens_file.whole=" + api::token_hash("cert:a\na read\n"));
   std::uint64_t digest = 0;
   for (std::size_t i = 0; i < sizeof digest; ++i) digest = digest << 8 | code[i];
-  config::Settings settings;
-  settings.access.pattern_matching = GENERATE(as<std::string>{}, "whole", "by_parts");
-  use_tokens(here, text, settings);
-  CHECK(here.take_unsent().at(other).digests.at("access.tokens_file") == digest);
-  here.receive(other, {{{"access.tokens_file", digest}}});
-  CHECK(here.differences().at(other).empty());
-  use_tokens(here, text + " register:z", settings);
-  CHECK(here.differences().at(other) == std::vector<std::string>{"access.tokens_file"});
+  const bool has_tokens = GENERATE(true, false);
+  peer::SettingDigests theirs{{{"access.tokens_file", 1}}};
+  if (has_tokens) theirs.digests.insert({{"access.tokens_file.whole", digest}, {"access.pattern_matching", 1}});
+  here.receive(other, theirs);
+  const auto differs = [&](const char* tokens) {
+    use_tokens(here, tokens);
+    return !here.differences().at(other).empty();
+  };
+  CHECK(differs("a cert:a read") == !has_tokens);
+  CHECK(differs("") == has_tokens);
+  CHECK(differs("a cert:a read register:z"));
 }
 
 TEST_CASE_METHOD(ComparingNodes, "a difference gets one warning, once it has lasted") {
@@ -120,7 +105,7 @@ TEST_CASE_METHOD(ComparingNodes, "a difference gets one warning, once it has las
 
 TEST_CASE_METHOD(ComparingNodes, "the digests of the same settings differ from link to link") {
   there.link_up(other, "", peer::Code{1});
-  CHECK(differing().size() + 1 == here.take_unsent().at(other).digests.size());  // the tokens have two digests
+  CHECK(differing().size() == here.take_unsent().at(other).digests.size());
 }
 
 }  // namespace muster

@@ -12,8 +12,8 @@
 using namespace muster::app;
 
 TEST_CASE("a file of peers has one peer on each line") {
-  const PeersFile read = parse_peers_file(
-      "\xef\xbb\xbf# the nodes\r\nhttp://a:8761\r\n\n  b:1  \n\t# no more\nhttp://10.0.0.3:8761/eureka/\n[::1]:80");
+  const PeersFile read =
+      parse_peers_file("# the nodes\nhttp://a:8761\n\n  b:1  \n\t# no more\nhttp://10.0.0.3:8761/eureka/\n[::1]:80");
   CHECK(read.peers == std::vector<std::string>{"http://a:8761", "b:1", "http://10.0.0.3:8761/eureka/", "[::1]:80"});
   CHECK(read.problems.empty());
   CHECK(parse_peers_file("").peers.empty());
@@ -38,7 +38,7 @@ TEST_CASE("the number of peers in a file is limited") {
 }
 
 TEST_CASE("a line in a file of peers may have a list and a comment") {
-  const PeersFile read = parse_peers_file("http://a/eureka/,http://b/eureka/\r\nc:1, d # two more\r\n");
+  const PeersFile read = parse_peers_file("http://a/eureka/,http://b/eureka/\nc:1, d # two more\n");
   CHECK(read.peers == std::vector<std::string>{"http://a/eureka/", "http://b/eureka/", "c:1", "d"});
   CHECK(read.problems.empty());
 }
@@ -49,6 +49,20 @@ TEST_CASE("the problems of a file of peers show no password") {
   CHECK(read.peers.empty());
   REQUIRE(read.problems.size() == 1);
   CHECK(read.problems[0].find("hunter2") == std::string::npos);
+}
+
+TEST_CASE("a file of peers from any editor is read") {
+  using namespace std::string_literals;
+  const auto path = std::filesystem::temp_directory_path() / ("muster-saved-peers-" + std::to_string(::getpid()));
+  boost::asio::io_context loop(1);
+  Log log("error");
+  PeersFileWatch watch(loop, log, false, [] {});
+  std::ofstream(path) << GENERATE("\xef\xbb\xbf# the nodes\r\nx\r\ny\r\n"s, "x\ry\r"s, "\xff\xfex\0\r\0\n\0y\0"s);
+  watch.set_path(path);
+  CHECK(watch.peers() == std::vector<std::string>{"x", "y"});
+  std::ofstream(path) << "x\0\n\0"s;
+  CHECK_THAT(PeersFileWatch::problem_of(path), Catch::Contains("UTF-16"));
+  std::filesystem::remove(path);
 }
 
 TEST_CASE("a file of peers settles when it is complete and stays the same") {

@@ -125,7 +125,7 @@ TEST_CASE("every key changes the settings of a part of the program") {
     const auto add = [&](auto number) { out += "|" + std::to_string(number); };
     const api::AccessSettings access = app::access_settings(settings);
     add(access.anonymous.allow(api::Role::read)), add(access.require_certificate), add(access.failures_per_minute);
-    add(access.matching == api::Matching::by_parts), add(access.limit_without_tokens), add(net.plain_beside_tls);
+    add(access.limit_without_tokens), add(net.plain_beside_tls);
     for (const unsigned rate : access.per_second) add(rate);
     add(core.lease.defaults.interval_s), add(core.lease.defaults.duration_s), add(core.lease.duration_max_s);
     add(core.lease.doubled), add(core.self_preservation.enabled), add(core.self_preservation.instances_min);
@@ -169,8 +169,7 @@ TEST_CASE("every key changes the settings of a part of the program") {
     config::Value other = key.read(settings);
     if (auto* flag = std::get_if<bool>(&other)) *flag = !*flag;
     if (auto* number = std::get_if<std::int64_t>(&other)) *number += 1;
-    if (auto* text = std::get_if<std::string>(&other))
-      *text = key.name == "access.pattern_matching" ? "by_parts" : *text + "x";
+    if (auto* text = std::get_if<std::string>(&other)) *text += "x";
     if (auto* texts = std::get_if<config::Texts>(&other))
       texts->push_back(key.name.ends_with("roles") ? "read" : "10.0.0.1");
     key.write(settings, other);
