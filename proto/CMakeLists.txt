@@ -1,7 +1,7 @@
 add_library(muster_proto STATIC)
 target_link_libraries(muster_proto
   PUBLIC muster_options
-  PRIVATE simdjson::simdjson pugixml::pugixml nlohmann_json::nlohmann_json PkgConfig::xxhash)
+  PRIVATE simdjson::simdjson pugixml::pugixml nlohmann_json::nlohmann_json PkgConfig::xxhash OpenSSL::Crypto)
 target_include_directories(muster_proto SYSTEM PRIVATE ${PROTOZERO_INCLUDE_DIR})
 target_sources(muster_proto PRIVATE
   model/check.cpp
@@ -19,7 +19,6 @@ target_sources(muster_proto PRIVATE
   model/service_alias.cpp
   model/service_name.cpp
   model/tags.cpp
-  model/url_parts.cpp
   model/utf8.cpp
   model/version_vector.cpp
   model/weight.cpp

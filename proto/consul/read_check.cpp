@@ -2,14 +2,13 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
-
-#include <boost/beast/core/detail/base64.hpp>
 
 #include "proto/consul/scalars.hpp"
 #include "proto/consul/verification.hpp"
+#include "proto/model/base64.hpp"
 #include "proto/model/hex.hpp"
+#include "proto/model/percent.hpp"
 #include "proto/model/sorting.hpp"
 #include "proto/model/url_parts.hpp"
 
@@ -40,21 +39,9 @@ std::uint32_t exact_ms(Span span, std::uint32_t seconds) {
   return differs ? static_cast<std::uint32_t>(span.count()) : 0;
 }
 
-std::string basic_authorization(std::string_view user_info) {
-  namespace base64 = boost::beast::detail::base64;
-  std::string pair;
-  for (std::size_t at = 0; at < user_info.size(); ++at) {
-    const char* const here = user_info.data() + at;
-    std::uint8_t byte = 0;
-    const bool is_escape =
-        *here == '%' && at + 2 < user_info.size() && std::from_chars(here + 1, here + 3, byte, 16).ptr == here + 3;
-    pair += is_escape ? static_cast<char>(byte) : *here;
-    if (is_escape) at += 2;
-  }
-  if (user_info.find(':') == std::string_view::npos) pair += ':';
-  std::string encoded(base64::encoded_size(pair.size()), '\0');
-  base64::encode(encoded.data(), pair.data(), pair.size());
-  return "Authorization: Basic " + encoded;
+std::string basic_authorization(const std::string& user_info) {
+  const std::string pair = model::percent_decode(user_info).value_or(user_info) + (user_info.contains(':') ? "" : ":");
+  return "Authorization: Basic " + model::to_base64(pair);
 }
 
 /// Escapes spaces and the bytes beyond ASCII, as Go does in a path.
@@ -99,7 +86,7 @@ bool CheckReader::span(Element value, Span max, std::string_view max_in_words, S
   const auto given = parse_duration(value.is_number() ? simdjson::minify(value) + "ns"
                                                       : std::string(v1::trimmed_text(value).value_or("")));
   if (!given) return in_.wrong("a duration, such as \"10s\"", value);
-  // Its author has meant another unit, and 0.3.0 rounded it up to a second.
+  // Its author has meant another unit.
   if (given->count() > 0 && *given < Span(1)) {
     out = std::chrono::seconds(1);
     return in_.warn(in_.field(),

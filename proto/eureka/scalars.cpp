@@ -34,10 +34,7 @@ std::optional<double> read_double(std::string_view text) {
 }  // namespace
 
 std::string_view trim(std::string_view text) {
-  const auto is_space = [](char c) { return c <= ' ' && (c == ' ' || c == '\t' || c == '\r' || c == '\n'); };
-  while (!text.empty() && is_space(text.front())) text.remove_prefix(1);
-  while (!text.empty() && is_space(text.back())) text.remove_suffix(1);
-  return text;
+  return model::trimmed(text, model::white_space);
 }
 
 std::optional<std::int64_t> read_number(std::string_view text) {

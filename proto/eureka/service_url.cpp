@@ -5,6 +5,7 @@
 
 #include "proto/model/ascii.hpp"
 #include "proto/model/peer_address.hpp"
+#include "proto/model/url_parts.hpp"
 
 namespace muster::eureka {
 
@@ -13,30 +14,24 @@ std::string ServiceUrl::text() const {
 }
 
 std::optional<ServiceUrl> parse_service_url(std::string_view text) {
-  constexpr std::string_view scheme_end = "://";
-  const std::size_t scheme_size = text.find(scheme_end);
-  if (scheme_size == std::string_view::npos || scheme_size != text.rfind(scheme_end)) return std::nullopt;
-  const std::string scheme = model::to_lower(text.substr(0, scheme_size));
+  const std::size_t scheme_size = text.find("://");
+  if (scheme_size == std::string_view::npos || scheme_size != text.rfind("://")) return std::nullopt;
   ServiceUrl url;
-  url.tls = scheme == "https";
-  if (!url.tls && scheme != "http") return std::nullopt;
-  text.remove_prefix(scheme_size + scheme_end.size());
-  if (const std::size_t at = text.rfind('@'); at != std::string_view::npos) {
-    url.user_info = text.substr(0, at);
-    if (url.user_info.find(':') == std::string::npos) return std::nullopt;
-    text.remove_prefix(at + 1);
+  std::string plain(text);
+  if (const std::size_t user = scheme_size + 3, at = text.rfind('@'); at != std::string_view::npos && at >= user) {
+    url.user_info = text.substr(user, at - user);
+    if (!url.user_info.contains(':')) return std::nullopt;
+    plain.erase(user, at + 1 - user);
   }
-  std::string authority(text.substr(0, text.find('/')));
-  url.path = text.substr(authority.size());
-  if (authority.find(':') == std::string::npos || authority.ends_with(']')) authority += url.tls ? ":443" : ":80";
-  const auto parsed = model::parse_peer_address(authority);
-  const auto* const address = std::get_if<model::PeerAddress>(&parsed);
-  const auto is_misplaced = [](char c) {
-    return c <= ' ' || c > '~' || std::string_view("?#,\"'").find(c) != std::string_view::npos;
-  };
-  if (address == nullptr || std::ranges::any_of(url.path, is_misplaced)) return std::nullopt;
-  url.host = model::to_lower(address->host);
-  url.port = address->port;
+  const auto is_misplaced = [](char c) { return c <= ' ' || c > '~' || std::string_view("?#,\"'").contains(c); };
+  const auto parts = model::split_url(plain);
+  if (!parts || !parts->is_http() || std::ranges::any_of(plain, is_misplaced) ||
+      std::holds_alternative<model::PeerAddressError>(model::parse_peer_address(plain)))
+    return std::nullopt;
+  url.tls = parts->scheme == "https";
+  url.host = model::to_lower(parts->host);
+  url.port = parts->port;
+  url.path = parts->rest;
   if (url.path.size() <= 1) url.path = "/eureka";
   if (!url.path.ends_with('/')) url.path.push_back('/');
   return url;

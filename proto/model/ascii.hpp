@@ -31,4 +31,14 @@ constexpr bool equal_ignoring_case(std::string_view a, std::string_view b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](char x, char y) { return lower(x) == lower(y); });
 }
 
+/// What JSON and XML count as white space.
+inline constexpr std::string_view white_space = " \t\r\n";
+
+constexpr std::string_view trimmed(std::string_view text, std::string_view blanks = " \t") {
+  const auto is_blank = [blanks](char c) { return std::ranges::any_of(blanks, [c](char one) { return one == c; }); };
+  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
+  while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
+  return text;
+}
+
 }  // namespace muster::model

@@ -14,7 +14,6 @@
 namespace muster::v1 {
 namespace {
 
-constexpr std::string_view blanks = " \t\r\n";
 constexpr std::size_t shown_bytes_max = 60;
 constexpr std::string_view enormous = "1e308";      // close to the largest number of a double
 constexpr std::size_t exact_digits = 18;            // simdjson reads every whole number up to this length
@@ -25,7 +24,7 @@ std::string_view without_mark(std::string_view body) {
 }
 
 bool blank(std::string_view body) {
-  return body.find_first_not_of(blanks) == std::string_view::npos;
+  return body.find_first_not_of(model::white_space) == std::string_view::npos;
 }
 
 /// Reads a body that simdjson refused, to find the invalid field and the reason.
@@ -201,8 +200,7 @@ bool Faults::wrong(std::string field, std::string_view wanted, Element got) {
 std::optional<std::string_view> trimmed_text(Element value) {
   std::string_view text;
   if (value.get_string().get(text) != simdjson::SUCCESS) return std::nullopt;
-  text.remove_prefix(std::min(text.find_first_not_of(blanks), text.size()));
-  return text.substr(0, text.find_last_not_of(blanks) + 1);
+  return model::trimmed(text, model::white_space);
 }
 
 bool read_boolean(Element value, std::string_view field, bool& out, Faults& faults) {

@@ -4,6 +4,8 @@
 
 #include "proto/model/ascii.hpp"
 #include "proto/model/ip_address.hpp"
+#include "proto/model/peer_address.hpp"
+#include "proto/model/url_parts.hpp"
 
 namespace muster::api {
 namespace {
@@ -12,14 +14,8 @@ bool is_write(Method method) {
   return method != Method::get && method != Method::head && method != Method::options;
 }
 
-/// The host of "host:port" or "[::1]:port".
-std::string_view without_port(std::string_view authority) {
-  if (authority.starts_with('[')) return authority.substr(1, authority.find(']') - 1);
-  return authority.substr(0, authority.find(':'));
-}
-
 bool means_loopback(std::string_view authority) {
-  const std::string_view host = without_port(authority);
+  const std::string_view host = model::split_url(authority).value_or(model::UrlParts()).host;
   if (const auto address = model::parse_ip_address(host)) return model::is_loopback(*address);
   std::string name = model::to_lower(host);
   if (name.ends_with('.')) name.pop_back();
@@ -53,14 +49,11 @@ bool is_same_host(std::string_view origin, std::string_view host) {
 }  // namespace
 
 std::string origin_of_url(std::string_view url) {
-  std::string origin = model::to_lower(url);
-  const bool secure = origin.starts_with("https://");
-  if (!secure && !origin.starts_with("http://")) return {};
-  const std::size_t host = secure ? 8 : 7;
-  origin.resize(std::min(origin.find_first_of("/?#", host), origin.size()));
-  const std::string_view own_port = secure ? ":443" : ":80";
-  if (origin.ends_with(own_port)) origin.resize(origin.size() - own_port.size());
-  return origin.size() > host ? origin : std::string();
+  const auto parts = model::split_url(url);
+  if (!parts || !parts->is_http() || parts->host.empty()) return {};
+  const bool usual_port = parts->port == (parts->scheme == "https" ? 443 : 80);
+  return parts->scheme + "://" + model::host_in_url(model::to_lower(parts->host)) +
+         (usual_port ? "" : ":" + std::to_string(parts->port));
 }
 
 std::optional<Problem> refuse_foreign_page(const Request& request, std::span<const std::string> public_origins) {

@@ -105,12 +105,6 @@ bool is_form_of(std::string_view tag, std::string_view etag) {
 
 }  // namespace
 
-std::string_view trimmed(std::string_view text, std::string_view blanks) {
-  const auto begin = text.find_first_not_of(blanks);
-  if (begin == std::string_view::npos) return {};
-  return text.substr(begin, text.find_last_not_of(blanks) - begin + 1);
-}
-
 std::string_view split_off(std::string_view& text, char separator) {
   const auto end = text.find(separator);
   const std::string_view part = text.substr(0, end);

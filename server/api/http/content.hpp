@@ -6,6 +6,7 @@
 #include <string_view>
 #include <variant>
 
+#include "proto/model/ascii.hpp"
 #include "server/api/http/http.hpp"
 
 // HTTP content negotiation and compression for all APIs.
@@ -13,8 +14,7 @@ namespace muster::api {
 
 inline constexpr std::string_view json_type = "application/json";
 
-/// Returns `text` without the `blanks` at its ends.
-std::string_view trimmed(std::string_view text, std::string_view blanks = " \t");
+using model::trimmed;
 
 /// Removes the part before `separator` from `text` and returns it, trimmed.
 std::string_view split_off(std::string_view& text, char separator);

@@ -7,20 +7,6 @@
 namespace muster::api {
 namespace {
 
-constexpr std::string_view hexadecimal = "0123456789ABCDEF";
-
-int digit_value(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
-bool is_unreserved(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.' ||
-         c == '_' || c == '~';
-}
-
 bool readable(std::string_view text) {
   return text.find('\0') == std::string_view::npos && model::valid_utf8(text);
 }
@@ -78,45 +64,6 @@ std::optional<std::string_view> Target::parameter(std::string_view key) const {
 
 bool parse_query(std::string_view text, bool only_text, Query& query) {
   return split(text, '&', [&](std::string_view raw) { return add_parameter(query, raw, only_text); });
-}
-
-std::optional<std::string> percent_decode(std::string_view text, bool plus_is_space) {
-  std::optional<std::string> out(std::in_place, text);
-  if (plus_is_space) std::replace(out->begin(), out->end(), '+', ' ');
-  const std::size_t first = text.find('%');
-  if (first == std::string_view::npos) return out;
-  char* const bytes = out->data();
-  std::size_t size = first;
-  for (std::size_t i = first; i < text.size(); ++i) {
-    if (bytes[i] != '%') {
-      bytes[size++] = bytes[i];
-      continue;
-    }
-    if (i + 2 >= text.size()) return std::nullopt;
-    const int high = digit_value(text[i + 1]);
-    const int low = digit_value(text[i + 2]);
-    if (high < 0 || low < 0) return std::nullopt;
-    bytes[size++] = static_cast<char>(high * 16 + low);
-    i += 2;
-  }
-  out->resize(size);
-  return out;
-}
-
-std::string percent_encode(std::string_view text) {
-  std::string out;
-  out.reserve(text.size());
-  for (const char c : text) {
-    if (is_unreserved(c)) {
-      out.push_back(c);
-      continue;
-    }
-    const auto byte = static_cast<unsigned char>(c);
-    out.push_back('%');
-    out.push_back(hexadecimal[byte >> 4]);
-    out.push_back(hexadecimal[byte & 15]);
-  }
-  return out;
 }
 
 }  // namespace muster::api

@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "proto/model/percent.hpp"
+
 namespace muster::api {
 
 /// Whether `text` has only visible ASCII characters, and none of `special`.
@@ -43,10 +45,7 @@ std::optional<Target> parse_target(std::string_view target);
 /// so for invalid UTF-8 or a NUL.
 bool parse_query(std::string_view text, bool only_text, Query& query);
 
-/// Decodes percent escapes. '+' becomes a space only if `plus_is_space`. Returns none if an escape is invalid.
-std::optional<std::string> percent_decode(std::string_view text, bool plus_is_space = false);
-
-/// Percent-encodes all characters except the unreserved ones of RFC 3986.
-std::string percent_encode(std::string_view text);
+using model::percent_decode;
+using model::percent_encode;
 
 }  // namespace muster::api

@@ -35,8 +35,7 @@ bool is_header(std::string_view line, std::string_view name) {
 }
 
 std::string_view value_of_header(std::string_view line) {
-  line.remove_prefix(std::min(line.find_first_not_of(" \t", line.find(':') + 1), line.size()));
-  return line.substr(0, line.find_last_not_of(" \t\r") + 1);
+  return model::trimmed(line.substr(line.find(':') + 1), " \t\r");
 }
 
 std::string authority_of(const core::CheckTarget& target) {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "proto/model/ascii.hpp"
-#include "proto/model/hex.hpp"
+#include "proto/model/percent.hpp"
 #include "proto/model/url_parts.hpp"
 #include "server/net/checks/dialogue.hpp"
 
@@ -12,17 +12,6 @@ namespace muster::net {
 namespace {
 
 constexpr std::size_t location_bytes_max = 8192;
-
-std::string with_escapes(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    if (c > ' ' && c <= '~')
-      out += c;
-    else
-      model::append_hex(out += '%', static_cast<std::uint8_t>(c), 2);
-  }
-  return out;
-}
 
 /// The path and query to which a reference leads from `base`: RFC 3986, section 5.2.
 std::string resolved_path(std::string_view base, std::string_view reference) {
@@ -74,7 +63,8 @@ std::optional<core::CheckTarget> redirected(const core::CheckTarget& from, std::
                                             std::string_view location) {
   if (location.empty() || location.size() > location_bytes_max) return std::nullopt;
   const std::string text =
-      (location.starts_with("//") ? scheme_of(from) : "") + with_escapes(location.substr(0, location.find('#')));
+      (location.starts_with("//") ? scheme_of(from) : "") +
+      model::percent_encode(location.substr(0, location.find('#')), [](char c) { return c > ' ' && c <= '~'; });
   core::CheckTarget out = from;
   if (const bool has_scheme = text.find(':') < text.find_first_of("/?"); has_scheme) {
     const auto url = model::split_url(text);

@@ -1,8 +1,7 @@
 #include "server/net/io/coarse_clock.hpp"
 
 #include <algorithm>
-#include <cstdio>
-#include <cstring>
+#include <format>
 
 namespace muster::net {
 
@@ -23,16 +22,8 @@ void CoarseClock::refresh_date() {
   const std::time_t second = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());
   if (second == second_) return;
   second_ = second;
-  // strftime is not usable here: its names of days and months depend on the locale.
-  static constexpr const char* days[] = {"Sun", "Mon", "Tue", "Wed", "Thu", "Fri", "Sat"};
-  static constexpr const char* months[] = {"Jan", "Feb", "Mar", "Apr", "May", "Jun",
-                                           "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
-  std::tm parts{};
-  gmtime_r(&second, &parts);
-  char text[64];
-  std::snprintf(text, sizeof text, "%s, %02d %s %04d %02d:%02d:%02d GMT", days[parts.tm_wday], parts.tm_mday,
-                months[parts.tm_mon], parts.tm_year + 1900, parts.tm_hour, parts.tm_min, parts.tm_sec);
-  std::memcpy(date_, text, sizeof date_);
+  std::format_to_n(date_, sizeof date_, "{:%a, %d %b %Y %T} GMT",
+                   std::chrono::sys_seconds(std::chrono::seconds(second)));
 }
 
 }  // namespace muster::net

@@ -1,7 +1,5 @@
 #include "server/parts/eureka_peers/connection.hpp"
 
-#include <openssl/evp.h>
-
 #include <exception>
 #include <filesystem>
 #include <set>
@@ -11,21 +9,15 @@
 #include <boost/asio/ssl/context.hpp>
 
 #include "proto/eureka/batch.hpp"
+#include "proto/model/base64.hpp"
 #include "proto/model/ip_address.hpp"
 #include "proto/model/peer_address.hpp"
-#include "server/api/http/uri.hpp"
+#include "proto/model/percent.hpp"
 
 namespace muster::parts::eureka_peers {
 namespace {
 
 constexpr std::chrono::seconds connect_timeout{4};
-
-std::string to_base64(const std::string& text) {
-  const std::vector<unsigned char> plain(text.begin(), text.end());
-  std::vector<unsigned char> encoded((text.size() + 2) / 3 * 4 + 1);
-  const int size = EVP_EncodeBlock(encoded.data(), plain.data(), static_cast<int>(plain.size()));
-  return {encoded.begin(), encoded.begin() + size};
-}
 
 http::Headers headers_for(const ServiceUrl& url, const std::string& version) {
   const bool usual_port = url.port == (url.tls ? 443 : 80);
@@ -36,7 +28,7 @@ http::Headers headers_for(const ServiceUrl& url, const std::string& version) {
                         {"DiscoveryIdentity-Version", "1.0"}};
   if (!url.user_info.empty())
     headers.emplace_back("Authorization",
-                         "Basic " + to_base64(api::percent_decode(url.user_info).value_or(url.user_info)));
+                         "Basic " + model::to_base64(model::percent_decode(url.user_info).value_or(url.user_info)));
   return headers;
 }
 

@@ -1,11 +1,10 @@
 muster_test_program(unit_proto TEST unit_proto LABELS unit
-  LIBRARIES muster_test_support muster_proto
+  LIBRARIES muster_test_support muster_proto OpenSSL::Crypto
   DEFINITIONS MUSTER_GOLDEN_DIRECTORY="${CMAKE_CURRENT_SOURCE_DIR}/golden"
   SOURCES
     batch_test.cpp
     check_test.cpp
     consul_index_test.cpp
-    dialect_test.cpp
     golden_test.cpp
     ip_address_test.cpp
     limits_test.cpp
@@ -18,6 +17,8 @@ muster_test_program(unit_proto TEST unit_proto LABELS unit
     service_name_test.cpp
     sorting_test.cpp
     status_test.cpp
+    text_file_test.cpp
+    texts_test.cpp
     unusable_records_test.cpp
     write_native_test.cpp
     write_test.cpp

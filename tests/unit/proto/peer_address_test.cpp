@@ -24,20 +24,13 @@ TEST_CASE("an address of a node may be written in several forms") {
 }
 
 TEST_CASE("a text that is not the address of a node is refused with a reason") {
-  const std::string text =
-      GENERATE(as<std::string>{}, "", " ", "http://", "ftp://a", "a:", "a:0", "a:65536", "a:1x", "a b", "[::1",
-               "[::1]x", "user@a", "http://a\n", ":8761", "[a\"b]:1", "[a]", "a:1:2", "::1", "::1:8762",
-               "http://2001:db8::2:8761", " https://a", "a?x", "http://ftp://a", std::string(254, 'a'));
+  const std::string text = GENERATE(
+      as<std::string>{}, "", " ", "http://", "ftp://a", "a:", "a:0", "a:65536", "a:1x", "a b", "[::1", "[::1]x",
+      "user@a", "http://a\n", ":8761", "[a\"b]:1", "[a]", "a:1:2", "::1", "::1:8762", "http://2001:db8::2:8761",
+      " https://a", "a?x", "http://ftp://a", "a:00", "a#x", "://a", "http://a/eureka/,ftp://b", std::string(254, 'a'));
   CAPTURE(text);
   const auto error = std::get<PeerAddressError>(parse_peer_address(text));
   CHECK_FALSE(std::string(error.reason).empty());
-  CHECK_FALSE(error.tolerated);
-}
-
-TEST_CASE("invalid addresses that released versions start with are tolerated") {
-  const std::string text = GENERATE("a:00", "[::1]:000", "http://a/eureka/,http://b/eureka/");
-  CAPTURE(text);
-  CHECK(std::get<PeerAddressError>(parse_peer_address(text)).tolerated);
 }
 
 TEST_CASE("a list of addresses is split if all its parts are valid") {

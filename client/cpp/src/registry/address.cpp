@@ -3,9 +3,9 @@
 #include <boost/asio/ip/udp.hpp>
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
-#include <charconv>
 #include <cstdlib>
-#include <cstring>
+
+#include "proto/model/url_parts.hpp"
 
 namespace muster::registry {
 
@@ -34,8 +34,8 @@ boost::asio::awaitable<Address> choose_address(std::string given, std::string no
     const char* value = std::getenv(name);
     if (value != nullptr && *value != '\0') co_return Address(value, name);
   }
-  const NodeAddress where(node);
-  const auto addresses = co_await resolver.resolve(where.host, limit, stop);
+  const model::UrlParts where = model::split_url(node).value();
+  const auto addresses = co_await resolver.resolve(std::string(where.host), limit, stop);
   for (const auto& address : addresses) {
     const std::string own = route_to(address, where.port);
     if (!own.empty()) co_return Address(own, "route");
@@ -68,17 +68,6 @@ boost::asio::awaitable<boost::system::error_code> connect_error(boost::asio::io_
   boost::system::error_code error;
   co_await socket->async_connect(place, boost::asio::redirect_error(boost::asio::use_awaitable, error));
   co_return error;
-}
-
-NodeAddress::NodeAddress(std::string_view url) {
-  const std::size_t begin = url.find("://") + 3;
-  secure = begin == std::strlen("https://");
-  port = secure ? 443 : 80;
-  std::string_view rest = url.substr(begin);
-  const std::size_t colon = rest.find(':', rest.starts_with('[') ? rest.find(']') : 0);
-  if (colon != std::string_view::npos) std::from_chars(rest.data() + colon + 1, rest.data() + rest.size(), port);
-  rest = rest.substr(0, colon);
-  host = rest.starts_with('[') ? rest.substr(1, rest.size() - 2) : rest;
 }
 
 }  // namespace muster::registry

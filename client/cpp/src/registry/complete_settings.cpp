@@ -9,6 +9,7 @@
 #include "client/cpp/src/registry/names.hpp"
 #include "client/cpp/src/registry/node_set.hpp"
 #include "client/cpp/src/registry/token.hpp"
+#include "proto/model/ascii.hpp"
 
 namespace muster::registry {
 
@@ -25,8 +26,7 @@ std::vector<std::string> nodes_of_environment() {
   std::istringstream text(variable("MUSTER_NODES"));
   std::vector<std::string> nodes;
   for (std::string one; std::getline(text, one, ',');) {
-    const std::size_t begin = one.find_first_not_of(" \t");
-    if (begin != std::string::npos) nodes.push_back(one.substr(begin, one.find_last_not_of(" \t") + 1 - begin));
+    if (const std::string_view url = model::trimmed(one); !url.empty()) nodes.emplace_back(url);
   }
   return nodes;
 }

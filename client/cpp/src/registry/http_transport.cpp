@@ -6,6 +6,7 @@
 #include "client/cpp/src/registry/transport.hpp"
 #include "muster/client.hpp"
 #include "proto/http/client.hpp"
+#include "proto/model/url_parts.hpp"
 
 namespace muster::registry {
 
@@ -61,16 +62,15 @@ class HttpTransport final : public Transport {
 };
 
 http::Request HttpTransport::message_of(const HttpRequest& request, const char* accept, Duration limit) {
-  const NodeAddress where(request.node);
+  const model::UrlParts where = model::split_url(request.node).value();  // it has passed node_url()
   http::Request message;
   message.host = where.host;
   message.port = where.port;
-  message.tls = where.secure;
+  message.tls = where.scheme == "https";
   message.method = request.method;
   message.target = request.path;
-  message.headers = {{"Host", request.node.substr(request.node.find("://") + 3)},
-                     {"User-Agent", std::string("muster-cpp/") + version},
-                     {"Accept", accept}};
+  message.headers = {
+      {"Host", std::string(where.authority)}, {"User-Agent", std::string("muster-cpp/") + version}, {"Accept", accept}};
   if (!token().empty()) message.headers.emplace_back("Authorization", "Bearer " + token_);
   if (!request.tag.empty()) message.headers.emplace_back("If-None-Match", request.tag);
   if (!request.own_names.empty()) message.headers.emplace_back("Muster-Caller", request.own_names);

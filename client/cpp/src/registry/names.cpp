@@ -8,6 +8,7 @@
 #include "client/cpp/src/balance/sha256.hpp"
 #include "proto/model/ascii.hpp"
 #include "proto/model/hex.hpp"
+#include "proto/model/percent.hpp"
 #include "proto/model/utf8.hpp"
 
 namespace muster::registry {
@@ -97,18 +98,7 @@ bool is_utf8(std::string_view text) {
 }
 
 std::string escaped(std::string_view text) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  constexpr std::string_view unreserved = "abcdefghijklmnopqrstuvwxyz0123456789-._~";
-  std::string out;
-  for (const char one : text) {
-    if (unreserved.find(model::lower(one)) != unreserved.npos) {
-      out += one;
-    } else {
-      const auto byte = static_cast<unsigned char>(one);
-      out += {'%', digits[byte >> 4], digits[byte & 15]};
-    }
-  }
-  return out;
+  return model::percent_encode(text);
 }
 
 std::string sha256(std::string_view text) {

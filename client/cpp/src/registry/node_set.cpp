@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "client/cpp/src/registry/names.hpp"
+#include "proto/model/ascii.hpp"
 
 namespace muster::registry {
 
@@ -171,9 +172,7 @@ Nodes NodeSet::show() const {
 }
 
 Duration retry_after_of(std::string_view text) {
-  const std::size_t begin = text.find_first_not_of(" \t");
-  if (begin == std::string_view::npos) return Duration(0);
-  text = text.substr(begin, text.find_last_not_of(" \t") + 1 - begin);
+  text = model::trimmed(text);
   std::uint64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (end != text.data() + text.size()) return Duration(0);

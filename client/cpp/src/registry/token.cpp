@@ -8,24 +8,21 @@
 #include <mutex>
 #include <system_error>
 
+#include "proto/model/text_file.hpp"
+
 namespace muster::registry {
 
 namespace {
 
 constexpr std::size_t token_bytes_max = 4096;
 constexpr std::size_t token_file_bytes_max = 2 * token_bytes_max;  // leaves room for white space
-constexpr const char* white_space = " \t\r\n";
 
-Result<std::string> token_in(std::string text, const std::string& setting) {
-  // Editors and PowerShell write a byte order mark, and UTF-16. A token is ASCII.
-  if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF")) std::erase(text.erase(0, 2), '\0');
-  if (text.starts_with("\xEF\xBB\xBF")) text.erase(0, 3);
-  text.erase(text.find_last_not_of(white_space) + 1);
-  text.erase(0, text.find_first_not_of(white_space));
+Result<std::string> token_in(std::string_view text, const std::string& setting) {
+  text = model::without_blanks(text);
   if (text.size() > 2 && text.front() == text.back() && (text[0] == '"' || text[0] == '\''))
     text = text.substr(1, text.size() - 2);
   const bool visible = std::all_of(text.begin(), text.end(), [](char one) { return one >= '!' && one <= '~'; });
-  if (visible && !text.empty() && text.size() <= token_bytes_max) return text;
+  if (visible && !text.empty() && text.size() <= token_bytes_max) return std::string(text);
   return Error(ErrorKind::invalid, setting + " has no valid token; give only what `musterd token new` has printed");
 }
 
@@ -42,7 +39,9 @@ Result<std::string> token_in_file(const std::string& path) {
   std::fclose(file);
   if (is_directory)
     return Error(ErrorKind::invalid, "token_file is a directory; give the path of a file with the token");
-  return token_in(std::move(text), "token_file");
+  const auto decoded = model::text_of_file(text);
+  if (!decoded) return Error(ErrorKind::invalid, "token_file " + decoded.error());
+  return token_in(*decoded, "token_file");
 }
 
 }  // namespace
