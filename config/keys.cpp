@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <optional>
 #include <utility>
 
 #include "config/endpoint.hpp"
@@ -10,6 +11,7 @@
 #include "proto/model/ascii.hpp"
 #include "proto/model/ip_address.hpp"
 #include "proto/model/peer_address.hpp"
+#include "proto/model/url_parts.hpp"
 
 namespace muster::config {
 namespace {
@@ -27,22 +29,26 @@ const char* refuse_level(std::string_view text) {
 
 const char* refuse_peer(std::string_view text) {
   const auto parsed = model::parse_peer_address(model::split_peer_addresses(text).front());
-  const auto* error = std::get_if<model::PeerAddressError>(&parsed);
-  if (error == nullptr || error->tolerated) return nullptr;
+  if (std::holds_alternative<model::PeerAddress>(parsed)) return nullptr;
   return "must be a URL or HOST[:PORT], such as \"http://10.0.0.2:8761\"";
+}
+
+/// Returns the parts of an http:// or https:// URL with a valid host and without a user.
+std::optional<model::UrlParts> http_url_in(std::string_view text) {
+  const auto url = model::split_url(text);
+  if (!url || !url->is_http() || !std::holds_alternative<model::PeerAddress>(model::parse_peer_address(text)))
+    return {};
+  return *url;
 }
 
 /// Allows what all clients accept as the URL of a node.
 const char* refuse_node_url(std::string_view text) {
   if (text.empty()) return nullptr;
   if (text.ends_with('/')) text.remove_suffix(1);
-  const std::string url = model::to_lower(text);
-  const std::size_t host = url.starts_with("https://") ? 8 : url.starts_with("http://") ? 7 : 0;
-  const auto parsed = model::parse_peer_address(url);
-  const auto* address = std::get_if<model::PeerAddress>(&parsed);
-  if (host == 0 || address == nullptr || url.find_first_of("/%", host) != std::string::npos)
+  const auto url = http_url_in(text);
+  if (!url || !url->rest.empty() || text.find_first_of("%@") != std::string_view::npos)
     return "must be one URL without a path or a user, such as \"https://node-a.example.com:8761\"";
-  if (address->host == "0.0.0.0" || address->host == "::") return "must have an address that clients can connect to";
+  if (url->host == "0.0.0.0" || url->host == "::") return "must have an address that clients can connect to";
   return nullptr;
 }
 
@@ -52,10 +58,7 @@ const char* refuse_network(std::string_view text) {
 }
 
 const char* refuse_url(std::string_view text) {
-  const std::string url = model::to_lower(text);
-  const auto host = url.starts_with("https://") ? 8U : url.starts_with("http://") ? 7U : url.size();
-  const std::string authority = url.substr(host, url.find('/', host) - host);
-  if (parse_endpoint(authority) || parse_endpoint(authority + ":0")) return nullptr;
+  if (http_url_in(text)) return nullptr;
   return "must be a URL, such as \"https://registry.example.com\"";
 }
 

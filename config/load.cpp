@@ -158,12 +158,7 @@ class Loader {
     const std::string setting = "cluster.peers (" + to_string(loaded_.sources.find("cluster.peers")->second) + ")";
     Texts peers;
     for (const std::string& entry : loaded_.settings.cluster.peers)
-      for (std::string& peer : model::split_peer_addresses(entry)) {
-        if (std::holds_alternative<model::PeerAddressError>(model::parse_peer_address(peer)))
-          loaded_.warnings.push_back(setting + ": entry " + std::to_string(peers.size() + 1) +
-                                     " is never dialed: it is not a URL or a list of URLs without user names");
-        peers.push_back(std::move(peer));
-      }
+      for (std::string& peer : model::split_peer_addresses(entry)) peers.push_back(std::move(peer));
     if (const auto wrong = refusal(*find_key("cluster.peers"), peers)) problems_.push_back(setting + " " + *wrong);
     loaded_.settings.cluster.peers = std::move(peers);
   }

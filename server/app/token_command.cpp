@@ -2,12 +2,11 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
 #include <cstdio>
 #include <optional>
 
 #include "config/printable.hpp"
-#include "proto/model/number.hpp"
+#include "proto/model/duration.hpp"
 #include "proto/model/text_file.hpp"
 #include "proto/v1/json_writer.hpp"
 #include "server/app/events/notes.hpp"
@@ -34,16 +33,10 @@ std::string id_of_token(const TokenLine& line) {
 
 /// Reads a date, a time, or a duration from now such as "90d".
 std::optional<core::WallMs> expiry_of_argument(std::string_view text, core::WallMs now_ms) {
-  using std::chrono::milliseconds;
-  constexpr std::array<std::pair<char, milliseconds>, 5> units{{{'w', std::chrono::weeks(1)},
-                                                                {'d', std::chrono::days(1)},
-                                                                {'h', std::chrono::hours(1)},
-                                                                {'m', std::chrono::minutes(1)},
-                                                                {'s', std::chrono::seconds(1)}}};
-  for (const auto& [letter, unit] : units)
-    if (const auto count = model::parse_number<std::uint32_t>(text.substr(0, text.size() - 1));
-        count && text.ends_with(letter))
-      return now_ms + *count * unit.count();
+  constexpr model::TimeUnit units[] = {{"w", 604'800e3}, {"d", 86'400e3}, {"h", 3'600e3}, {"m", 60e3}, {"s", 1e3}};
+  constexpr double longest_ms = 1e18;  // the sum must fit
+  if (const auto ms = model::parse_duration(text, units))
+    return now_ms + static_cast<core::WallMs>(std::min(*ms, longest_ms));
   return api::read_token_expiry(text);
 }
 

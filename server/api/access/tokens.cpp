@@ -1,7 +1,6 @@
 #include "server/api/access/tokens.hpp"
 
 #include <openssl/crypto.h>
-#include <openssl/evp.h>
 #include <openssl/rand.h>
 #include <openssl/sha.h>
 
@@ -16,6 +15,7 @@
 #include <boost/algorithm/hex.hpp>
 
 #include "proto/model/ascii.hpp"
+#include "proto/model/base64.hpp"
 #include "proto/model/text_file.hpp"
 
 namespace muster::api {
@@ -38,16 +38,6 @@ std::string with_hex(std::string_view prefix, const Bits256& bits) {
 bool is_hash(std::string_view text) {
   return text.starts_with(hash_prefix) && text.size() == hash_prefix.size() + 2 * sizeof(Bits256) &&
          text.find_first_not_of("0123456789abcdef", hash_prefix.size()) == std::string_view::npos;
-}
-
-/// Returns an empty text if it is not Base64.
-std::string from_base64(std::string_view text) {
-  std::string out(text.size(), '\0');
-  const int size = EVP_DecodeBlock(reinterpret_cast<unsigned char*>(out.data()),
-                                   reinterpret_cast<const unsigned char*>(text.data()), static_cast<int>(text.size()));
-  const int padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
-  out.resize(static_cast<std::size_t>(std::max(0, size - padding)));
-  return out;
 }
 
 /// Splits a line at blanks, up to its comment. From the third word on, commas separate too.
@@ -281,7 +271,7 @@ std::string token_in(std::string_view authorization) {
   if (begin == std::string_view::npos) return {};
   if (model::equal_ignoring_case(scheme, "Bearer")) return std::string(authorization.substr(begin));
   if (!model::equal_ignoring_case(scheme, "Basic")) return {};
-  const std::string pair = from_base64(authorization.substr(begin));
+  const std::string pair = model::from_base64(authorization.substr(begin)).value_or("");
   const std::size_t colon = pair.find(':');
   return colon == std::string::npos ? std::string() : pair.substr(colon + 1);
 }

@@ -5,7 +5,6 @@
 #include "config/keys.hpp"
 #include "proto/model/ascii.hpp"
 #include "proto/model/peer_address.hpp"
-#include "server/api/http/content.hpp"
 
 namespace muster::app {
 namespace {
@@ -38,7 +37,7 @@ PeersFile parse_peers_file(std::string_view text, bool tls) {
   PeersFile out;
   for (std::size_t number = 1; !text.empty(); ++number) {
     const auto end = text.find('\n');
-    const std::string_view line = api::trimmed(without_comment(text.substr(0, end)), " \t");
+    const std::string_view line = model::trimmed(without_comment(text.substr(0, end)));
     text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
     if (line.empty()) continue;
     const std::string where = "line " + std::to_string(number) + ": ";

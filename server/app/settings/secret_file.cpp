@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "config/keys.hpp"
+#include "proto/model/ascii.hpp"
 #include "proto/model/text_file.hpp"
-#include "server/api/http/content.hpp"
 
 namespace muster::app {
 
@@ -15,7 +15,7 @@ SecretFile parse_secret_file(std::string_view bytes, bool may_be_empty) {
   if (!text) return {.problem = "it " + text.error()};
   std::vector<std::string_view> lines;
   for (const auto line : std::views::split(*text, '\n'))
-    if (const auto filled = api::trimmed(std::string_view(line), " \t"); !filled.empty()) lines.push_back(filled);
+    if (const auto filled = model::trimmed(std::string_view(line)); !filled.empty()) lines.push_back(filled);
   if (lines.empty()) return {.problem = may_be_empty ? "" : "it is empty"};
 
   const auto found = std::ranges::find_if(lines, [](std::string_view line) { return !line.starts_with('#'); });

@@ -74,7 +74,7 @@ TEST_CASE("an entry of the peers may be a list") {
   inputs.flags[0].value = Texts(33, "a,b");
   CHECK_THAT(problem(inputs), Catch::Contains("at most 64"));
   inputs.flags[0].value = Texts{"a", "http://b/eureka/,ftp://c"};
-  CHECK_THAT(good(inputs).warnings.at(0), Catch::Contains("entry 2 is never dialed"));
+  CHECK_THAT(problem(inputs), Catch::Contains("must be a URL or HOST[:PORT]"));
 }
 
 TEST_CASE("a second secret needs a first, and a node announces only a URL that clients accept") {
