@@ -1,4 +1,8 @@
-cmake_minimum_required(VERSION 3.25)
+set(how_to_install "deploy/toolchain installs both GCC 16 and CMake 4.4 from conda-forge: see docs/guides/install.md.")
+if(CMAKE_VERSION VERSION_LESS 4.4)
+  message(FATAL_ERROR "CMake ${CMAKE_VERSION} is too old. Install CMake 4.4 or later. ${how_to_install}")
+endif()
+cmake_minimum_required(VERSION 4.4)
 project(muster VERSION 0.8.0 LANGUAGES CXX)
 
 option(MUSTER_SERVER "Build musterd. Without it, only the C++ client is built" ${PROJECT_IS_TOP_LEVEL})
@@ -13,8 +17,17 @@ set(MUSTER_SANITIZE "" CACHE STRING "Sanitizers to build with: 'address,undefine
 if(MUSTER_TESTS AND NOT MUSTER_SERVER)
   message(FATAL_ERROR "The tests need musterd: set MUSTER_SERVER=ON, or MUSTER_TESTS=OFF.")
 endif()
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 11)
-  message(FATAL_ERROR "g++ ${CMAKE_CXX_COMPILER_VERSION} is too old for the C++20 of muster. Use g++ 12 or later.")
+try_compile(compiler_is_new SOURCE_FROM_CONTENT versions.cpp [[
+#include <version>
+#if _GLIBCXX_RELEASE < 16 || (defined(__clang__) && __clang_major__ < 22)
+#error
+#endif
+int main() {}
+]] NO_CACHE)
+if(NOT compiler_is_new)
+  message(FATAL_ERROR "The compiler ${CMAKE_CXX_COMPILER} (${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}) or its "
+    "C++ library is too old. Install GCC 16 or later; clang 22 also needs its library. ${how_to_install}\n"
+    "CMake remembers the compiler, so add --fresh when you run it again.")
 endif()
 
 set(CMAKE_CXX_STANDARD 23)
@@ -62,11 +75,7 @@ if(PROJECT_IS_TOP_LEVEL AND NOT build_type STREQUAL DEBUG)
   # Fortified functions need the optimiser, whose last level counts. Defining their macro twice is an error, and some
   # compilers define it by themselves.
   if(NOT given_flags MATCHES _FORTIFY_SOURCE AND given_flags MATCHES ".* (-O[^ ]*)" AND NOT CMAKE_MATCH_1 STREQUAL -O0)
-    if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 12)
-      string(APPEND hardening " -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2")
-    else()
-      string(APPEND hardening " -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3")
-    endif()
+    string(APPEND hardening " -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3")
   endif()
   # Debian's compilers make position-independent programs by default. Fedora's do not.
   include(CheckCXXSourceCompiles)
@@ -168,14 +177,6 @@ if(MUSTER_SANITIZE)
     # targets with the property MUSTER_WITHOUT_DESCRIPTORS must survive.
     target_compile_options(muster_options INTERFACE -fno-sanitize-recover=undefined
                            $<$<BOOL:$<TARGET_PROPERTY:MUSTER_WITHOUT_DESCRIPTORS>>:-fno-sanitize=vptr>)
-    if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
-      # With this check, which g++ does not have, clang 14 cannot compile coroutines.
-      target_compile_options(muster_options INTERFACE -fno-sanitize=function)
-    endif()
-  endif()
-  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-    # With sanitizers g++ 12 reports members that are never read: inside std::regex, Boost.Optional and others.
-    target_compile_options(muster_options INTERFACE -Wno-maybe-uninitialized)
   endif()
   if(MUSTER_SANITIZE MATCHES thread AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     target_compile_options(muster_options INTERFACE -Wno-tsan)
@@ -189,10 +190,6 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # g++ spends a tenth of its time collecting garbage while its heap is still small. This value is in KiB.
   target_compile_options(muster_options INTERFACE --param=ggc-min-heapsize=524288)
 endif()
-if(CMAKE_INTERPROCEDURAL_OPTIMIZATION AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  # At link time, g++ 12 reports the move of a long std::string as if it went through the buffer for short ones.
-  add_link_options(-Wno-stringop-overflow)
-endif()
 if(MUSTER_FUZZ)
   target_compile_options(muster_options INTERFACE -fsanitize=fuzzer-no-link)
 endif()
@@ -204,14 +201,9 @@ if(MUSTER_QUICK_LINK AND MUSTER_HAS_GOLD)
   add_link_options(-fuse-ld=gold)
 endif()
 
-# Only Boost's headers are needed. Its CMake files would prefer the system's Boost to one that has headers alone.
-if(POLICY CMP0167)
-  cmake_policy(SET CMP0167 OLD)
-endif()
-if(NOT Boost_DIR)
-  set(Boost_NO_BOOST_CMAKE ON)
-endif()
-find_package(Boost 1.81 REQUIRED)
+include(deploy/runtime/runtime.cmake)
+
+find_package(Boost 1.81 CONFIG REQUIRED)
 find_package(Threads REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(nlohmann_json REQUIRED)
@@ -225,6 +217,7 @@ add_subdirectory(client/cpp)
 set_target_properties(muster_http muster_client_registry muster_client muster_c PROPERTIES INTERPROCEDURAL_OPTIMIZATION OFF)
 if(MUSTER_CLI)
   add_subdirectory(client/cli)
+  muster_runtime(muster_cli musterd)
 endif()
 if(MUSTER_SERVER)
   find_package(simdjson REQUIRED)
@@ -257,7 +250,6 @@ if(MUSTER_SERVER)
   endif()
   if(MUSTER_QUICK_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
     # These passes lengthen the first build. Without them, a heartbeat takes about 1.5 % more instructions.
-    # -fno-thread-jumps would save more, but g++ 12 then warns wrongly when a vector is assigned from a set.
     set(without_slow_passes -fno-tree-vectorize -fno-schedule-insns2 -fno-tree-pta -fno-ipa-modref -fno-ipa-cp
                             -fno-gcse)
     foreach(part http proto proto_dns config core api net store app client_registry cli)

@@ -22,6 +22,7 @@ endforeach()
 
 set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME musterd)
 install(TARGETS musterd RUNTIME DESTINATION ${CMAKE_INSTALL_SBINDIR})
+muster_runtime(musterd musterd)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/musterd.8.gz DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/changelog.Debian.gz debian/copyright ../LICENSE DESTINATION ${doc}/musterd)
 install(DIRECTORY ../docs/ DESTINATION ${doc}/musterd)
@@ -70,16 +71,16 @@ set(CPACK_DEBIAN_LIBMUSTER0_PACKAGE_SECTION libs)
 set(CPACK_DEBIAN_LIBMUSTER0_DESCRIPTION "client for the service registry muster, for C
 Registers instances, finds services, and picks an instance for each call. Any
 language that can call functions of C can use it.")
-set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS ON)
-set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS_POLICY ">=")
+set(CPACK_DEBIAN_PACKAGE_GENERATE_SHLIBS_POLICY ">=")  # deploy/package turns that file on
 
 set(CPACK_DEBIAN_LIBMUSTER-DEV_PACKAGE_NAME libmuster-dev)
 set(CPACK_DEBIAN_LIBMUSTER-DEV_PACKAGE_SECTION libdevel)
 set(CPACK_COMPONENT_LIBMUSTER-DEV_DEPENDS libmuster0)
 set(CPACK_DEBIAN_LIBMUSTER-DEV_PACKAGE_DEPENDS libssl-dev zlib1g-dev)
-set(CPACK_DEBIAN_LIBMUSTER-DEV_DESCRIPTION "client for the service registry muster, for C++20
+set(CPACK_DEBIAN_LIBMUSTER-DEV_DESCRIPTION "client for the service registry muster, for C++
 Registers instances, finds services, and picks an instance for each call. The
-package has the library for C++, and what is needed to compile with that for C.")
+package has the library for C++, which needs GCC 16, and what is needed to
+compile with that for C.")
 
 set(CPACK_DEBIAN_MUSTER-SYNC_PACKAGE_NAME muster-sync)
 set(CPACK_DEBIAN_MUSTER-SYNC_PACKAGE_SECTION net)

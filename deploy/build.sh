@@ -20,11 +20,30 @@ lock_build() {
 # cached DIRECTORY NAME: prints what CMake has noted about this build, if anything.
 cached() { sed -n "s/^$2:INTERNAL=//p" "$1/CMakeCache.txt" 2>/dev/null || true; }
 
+# check_toolchain ROOT: says what to install if CMake or the compiler is missing, or if CMake is too old to read the
+# presets. CMake then checks the compiler.
+check_toolchain() {
+  local needed found='' compiler="${CXX:-c++}" fault
+  needed="$(sed -n 's/^cmake_minimum_required(VERSION \(.*\))$/\1/p' "$1/CMakeLists.txt" 2>/dev/null)" || true
+  if ! found="$(cmake --version 2>/dev/null | sed -n '1s/.* //p')"; then
+    fault='The command cmake is missing.'
+  elif ! printf '%s\n' "$needed" "$found" | sort -CV; then
+    fault="CMake $found is too old."
+  elif ! command -v "${compiler%% *}" >/dev/null; then
+    fault="The command $compiler is missing."
+  else
+    return 0
+  fi
+  echo "$fault Install GCC 16 and CMake 4.4, or later ones. deploy/toolchain installs both from conda-forge."
+  return 1
+}
+
 # configure_build ROOT DIRECTORY CMAKE_OPTION... locks the directory too. It uses Ninja and ccache if they are
 # installed.
 configure_build() {
   local root="$1" directory="$2" generator=Ninja made_in made_for unusable=''
   shift 2
+  check_toolchain "$root" >&2 || return
   command -v ninja >/dev/null || generator='Unix Makefiles'
   command -v ccache >/dev/null || set -- "$@" -DCMAKE_CXX_COMPILER_LAUNCHER=
   lock_build "$directory"
@@ -35,11 +54,13 @@ configure_build() {
     echo "$directory was $unusable and cannot be used here. Building anew."
     find "$directory" -mindepth 1 -maxdepth 1 ! -name .lock -exec rm -rf {} +
   fi
-  if ! cmake -G "$generator" -S "$root" -B "$directory" "$@" >"$directory/configure.log" 2>&1; then
-    cat "$directory/configure.log" >&2
-    echo "CMake failed; the lines above say why." >&2
-    return 1
-  fi
+  local log="$directory/configure.log" configure=(cmake -G "$generator" -S "$root" -B "$directory" "$@")
+  if "${configure[@]}" >"$log" 2>&1; then return; fi
+  # The project asks for --fresh if the compiler is too old. The one that CMake remembers may have been replaced since.
+  if grep -q -e --fresh "$log" && "${configure[@]}" --fresh >"$log" 2>&1; then return; fi
+  cat "$log" >&2
+  echo "CMake failed; the lines above say why." >&2
+  return 1
 }
 
 # memory_kib ROOT: prints the available memory of the machine, or the lowest limit of this process's control group and

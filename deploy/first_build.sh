@@ -54,26 +54,19 @@ try_to_install() {
   fi
 }
 
-check_tools() {
-  local tool needed found
-  for tool in cmake curl flock setsid; do
-    command -v "$tool" >/dev/null || cannot_build "The command $tool is missing."
-  done
-  needed="$(sed -n 's/^cmake_minimum_required(VERSION \(.*\))$/\1/p' "$root/CMakeLists.txt")"
-  found="$(cmake --version | sed -n '1s/.* //p')"
-  printf '%s\n' "$needed" "$found" | sort -CV || cannot_build "CMake $found is too old; $needed is needed."
-}
-
 # first_cmake_error LOG: prints the first paragraph of the first error, in one line.
 first_cmake_error() {
   sed -n '/^CMake Error/,$ { /^$/q; s/^CMake Error\( at .*\)\?://; p; }' "$1" | tr -s '\n ' ' ' | sed 's/^ //; s/ $//'
 }
 
 first_build() {
-  local log="$root/build/release/configure.log"
+  local log="$root/build/release/configure.log" fault tool
   [ "$(uname -s)" = Linux ] || cannot_build 'musterd runs only on Linux.'
+  fault="$(check_toolchain "$root")" || cannot_build "$fault"
   try_to_install "${build_packages[@]}" curl
-  check_tools
+  for tool in curl flock setsid; do
+    command -v "$tool" >/dev/null || cannot_build "The command $tool is missing."
+  done
   { mkdir -p "$root/build/release" && [ -w "$root/build/release" ]; } 2>/dev/null ||
     cannot_build "This user cannot write to $root/build/release."
   configure_release "$root" 2>/dev/null ||

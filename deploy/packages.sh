@@ -1,8 +1,7 @@
 # Lists the packages of Debian and Ubuntu that muster needs, and installs missing ones. The scripts in deploy and
-# tests/run source this file.
+# tests/run source this file. Debian's GCC, CMake, Go, Java, Node.js and Python are too old: see deploy/toolchain.
 #
-# `a|b` means: either of them, and if neither is installed, the first one that the system offers. `a|` means: `a`, if
-# the system offers it.
+# `a|b` means: either of them, and if neither is installed, the first one that the system offers.
 #
 # Debian 12's default libboost-dev is 1.74 and too old. It conflicts with libboost1.81-dev, which replaces it.
 
@@ -13,13 +12,12 @@ library_packages=(
   libspdlog-dev libssl-dev libpugixml-dev prometheus-cpp-dev libsimdjson-dev libdeflate-dev zlib1g-dev libxxhash-dev
   libnghttp2-dev libsqlite3-dev libldns-dev libtomlplusplus-dev
 )
-build_packages=(g++ cmake ninja-build ccache pkg-config "${library_packages[@]}")
+build_packages=(libc6-dev binutils make ninja-build ccache pkg-config "${library_packages[@]}")
 
 # `tests/run` needs these, too.
 catch_package='libcatch2-dev|catch2'
 test_packages=(
-  "$catch_package" make curl openssl python3 prometheus libfaketime 'clang-format-14|' shellcheck
-  golang-go nodejs  # for client/go and client/node
+  "$catch_package" curl openssl prometheus libfaketime clang-format-22 shellcheck
   zsh fish groff-base  # for the completions and the manual page of client/cli
   python3-h2  # for tests/support/nacos_grpc.py
   iproute2  # for tests/support/isolated
@@ -27,33 +25,33 @@ test_packages=(
   bind9-dnsutils  # for tests/support/dig.py
 )
 # For deploy/package. dpkg-shlibdeps finds the libraries that the program needs; it uses `file`.
-package_packages=(dpkg-dev file binutils gzip)
+package_packages=(dpkg-dev file gzip)
 # For muster-sync, beside build_packages.
 sync_packages=(libzookeeper-mt-dev)
 # For the bill of materials in the archive.
 archive_packages=(python3)
 # For the archive for arm64 on another machine, and for its tests.
-arm64_packages=(g++-aarch64-linux-gnu python3)
+arm64_packages=(clang-22 lld-22 llvm-22 python3)
 arm64_test_packages=(qemu-user-static iproute2 util-linux mount)
 # For tests/archive.
 archive_test_packages=(debootstrap debian-archive-keyring busybox-static dnsmasq-base iproute2 util-linux mount)
 # For tests/package.
-package_test_packages=(adduser systemd util-linux mount iproute2 procps man-db logrotate)
+package_test_packages=(debootstrap debian-archive-keyring adduser systemd util-linux mount iproute2 procps man-db logrotate)
 # For deploy/compose/demo. Its option --networks needs iproute2.
-demo_packages=(python3 python3-yaml iproute2)
+demo_packages=(python3-yaml iproute2)
 # For the tests with a browser. chromium installs a hundred packages, so no other list has it.
 demo_test_packages=(chromium nginx-light redis-server)
 # For tests/console, beside those. The console prefers this font, and the README's picture shows it.
 console_test_packages=(fonts-inter)
 # For the part `proxies` of tests/interop.
 proxy_packages=(haproxy nginx-light apache2-bin)
-# For tests/support/zookeeper_servers.py, and a client for tests. The system service is in another package, zookeeperd.
-zookeeper_packages=(zookeeper python3-kazoo)
+# For tests/support/zookeeper_servers.py. The system service is in another package, zookeeperd.
+zookeeper_packages=(zookeeper)
 instruction_packages=(valgrind util-linux)
 cluster_packages=(iproute2 util-linux mount)
 # For the builds with sanitizers. llvm has the program that finds the names in their reports.
-sanitizer_packages=(clang libclang-rt-dev llvm)
-linter_packages=(clang-tidy "${sync_packages[@]}" python3-venv checkstyle git)
+sanitizer_packages=(clang-22 libclang-rt-22-dev llvm-22)
+linter_packages=(clang-tidy-22 "${sync_packages[@]}" git)
 
 is_installed() { [ "$(dpkg-query -W -f='${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
 is_offered() { LC_ALL=C apt-cache policy "$1" 2>/dev/null | grep 'Candidate: [^(]' >/dev/null; }
@@ -80,7 +78,7 @@ missing_package() {
       fi
     done
   fi
-  [[ "$1" == *'|' ]] || printf '%s\n' "${choices[0]}"
+  printf '%s\n' "${choices[0]}"
 }
 
 # missing_packages PACKAGE...: prints the packages that are not installed.
@@ -143,12 +141,4 @@ install_packages() {
   if update_package_lists && install_offered "$@"; then return; fi
   echo "apt-get failed; the lines above say why." >&2
   return 1
-}
-
-# npm and Rust often come from other sources than Debian.
-install_linter_packages() {
-  local packages=("${linter_packages[@]}")
-  command -v npm >/dev/null || packages+=(npm)
-  command -v cargo-clippy >/dev/null || packages+=('rust-web-clippy|rust-clippy' 'cargo-web|cargo')
-  install_packages "${packages[@]}"
 }

@@ -2,4 +2,5 @@
 add_executable(muster_launcher launcher.cpp)
 target_link_libraries(muster_launcher PRIVATE muster_options)
 target_link_options(muster_launcher PRIVATE -static-pie -Wl,--gc-sections)
-set_target_properties(muster_launcher PROPERTIES OUTPUT_NAME launcher)
+# A static program crashes at its start if it has a run path.
+set_target_properties(muster_launcher PROPERTIES OUTPUT_NAME launcher SKIP_BUILD_RPATH ON)

@@ -5,6 +5,12 @@
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
+# The program that loads the library for C may have loaded an older libstdc++, so the library has its own, and hides it.
+if(NOT MUSTER_SANITIZE)  # the sanitizers replace functions of the shared one
+  target_link_options(muster_c PRIVATE -static-libstdc++)
+  set_target_properties(muster_c PROPERTIES SKIP_BUILD_RPATH ON)
+endif()
+
 set(config_folder ${CMAKE_INSTALL_LIBDIR}/cmake/muster)
 configure_package_config_file(muster-config.cmake.in muster-config.cmake INSTALL_DESTINATION ${config_folder}
   PATH_VARS CMAKE_INSTALL_INCLUDEDIR CMAKE_INSTALL_LIBDIR NO_CHECK_REQUIRED_COMPONENTS_MACRO)

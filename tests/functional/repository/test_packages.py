@@ -38,12 +38,12 @@ class Install(unittest.TestCase):
         return done.returncode, done.stdout, asked
 
     def test_it_installs_the_first_choice_that_is_offered(self):
-        code, output, asked = self.install("plain", "old|new|newer", "nice|", "gone|", offered="new newer nice")
-        self.assertEqual((code, asked), (0, ["plain", "new", "nice"]))
+        code, output, asked = self.install("plain", "old|new|newer", offered="new newer")
+        self.assertEqual((code, asked), (0, ["plain", "new"]))
         self.assertNotIn("chatter", output)
 
     def test_it_does_nothing_if_any_choice_is_installed(self):
-        self.assertEqual(self.install("plain", "old|new", "gone|", installed="plain new"), (0, "", []))
+        self.assertEqual(self.install("plain", "old|new", installed="plain new"), (0, "", []))
 
     def test_a_failure_shows_what_apt_printed(self):
         code, output, asked = self.install("old|new", code=100)
