@@ -18,6 +18,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 sys.path += [str(HERE.parent), str(HERE.parents[1] / "functional")]
 
+import access
 import edge_names
 import eureka
 import events
@@ -26,10 +27,13 @@ import killed
 import maintenance
 import musterd
 import nacos_port
+import outages
 import own_network
+import retirements
 import returns
 import since_0_2
 import teams
+import verification
 from edge_names import eureka_path, native_path, quoted
 from event_stream import Watcher
 
@@ -142,11 +146,11 @@ class Release(musterd.Daemon):
 
 
 def record(folder):
-    token, access = with_access(folder)
+    token, with_tokens = with_access(folder)
     with contextlib.ExitStack() as stack:
         options, config = since_0_2.start_neighbours(stack, CONFIG)
         clients = stack.enter_context(contextlib.ExitStack())  # they outlast the daemon
-        daemon = Release(*options, config=config + access, data_dir=str(folder / "data"))
+        daemon = Release(*options, config=config + with_tokens, data_dir=str(folder / "data"))
         daemon.token = token
         stack.enter_context(daemon)
         gone = {key: lambda key=key: expect(daemon.delete(native_path(*key)), 204)
@@ -189,9 +193,13 @@ def main():
         failures.record(Path(folder, "failures"))
         returns.record(Path(folder, "returns"))
         maintenance.record(Path(folder, "maintenance"))
-        for file in list(Path(folder).rglob("events.db*")):  # they are large, so only events/ keeps them
+        access.record(Path(folder, "access"))
+        verification.record(Path(folder, "verification"))
+        retirements.record(Path(folder, "retirements"))
+        for file in list(Path(folder).rglob("events.db*")):  # they are large, so only events/ and outages/ keep them
             file.unlink()
         events.record(Path(folder, "events"))
+        outages.record(Path(folder, "outages"))
         shutil.copytree(folder, target)
 
 
