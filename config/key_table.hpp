@@ -38,7 +38,7 @@ void from_value(T& member, const Value& value) {
 
 /// `settings` may be const. `Owner` is Settings, or the struct of a part.
 template <class Owner, class T>
-auto& member_of(auto& settings, T Owner::*member) {
+auto& member_of(auto& settings, T Owner::* member) {
   if constexpr (std::same_as<Owner, Settings>)
     return settings.*member;
   else if constexpr (std::same_as<decltype(settings), const Settings&>)
@@ -73,8 +73,8 @@ constexpr Key key(std::string_view name, Reload reload, Range range, const char*
              shown};
 }
 
-constexpr Key cluster_wide(Key marked, InCluster rule = InCluster::equal) {
-  marked.in_cluster = rule;
+constexpr Key cluster_wide(Key marked) {
+  marked.in_cluster = InCluster::equal;
   return marked;
 }
 

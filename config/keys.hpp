@@ -28,9 +28,8 @@ enum class Shown : std::uint8_t {
 };
 
 enum class InCluster : std::uint8_t {
-  may_differ,       ///< it concerns only one node, such as its size
-  equal,            ///< if it differs, clients or instances are treated differently, depending on their node
-  equal_and_known,  ///< as `equal`; while it is set, a peer whose release lacks the key is reported too
+  may_differ,  ///< it concerns only one node, such as its size
+  equal,       ///< if it differs, clients or instances are treated differently, depending on their node
 };
 
 struct Key {

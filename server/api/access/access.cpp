@@ -186,7 +186,7 @@ std::optional<Problem> Access::check_vips(const Request& request, const std::str
   std::size_t without_role = 0;
   for (std::string_view left = names; !left.empty();) {
     const std::string_view name = split_off(left, ',');  // some clients trim the names, too
-    if (name.empty() || (identity && identity->roles.allow(Role::register_, name, settings_.matching))) continue;
+    if (name.empty() || (identity && identity->roles.allow(Role::register_, name))) continue;
     if (++without_role <= free_vips_max && !is_risky_vip(name) && !tokens_->claim(name) &&
         !sources_.has_instances(std::string(name)) && !is_vip_of_others(request, service, name))
       continue;
@@ -202,14 +202,11 @@ bool Access::has_role(const Request& request, Role role, std::string_view servic
   if (settings_.require_certificate && !request.connection->certificate_names) return false;
   if (!tokens_) return true;
   const Identity* const identity = identity_of(*request.connection);
-  return (identity && identity->roles.allow(role, service, settings_.matching)) ||
-         settings_.anonymous.allow(role, service, settings_.matching);
+  return (identity && identity->roles.allow(role, service)) || settings_.anonymous.allow(role, service);
 }
 
 bool Access::author_may_change(std::string_view author, std::string_view service) const {
-  const auto may_change = [&](const Roles& roles) {
-    return roles.allow(Role::register_or_operate, service, settings_.matching);
-  };
+  const auto may_change = [&](const Roles& roles) { return roles.allow(Role::register_or_operate, service); };
   return !tokens_ || may_change(settings_.anonymous) ||
          (is_known_author(author) &&
           std::ranges::all_of(tokens_->named(core::name_of_author(author)), may_change, &Identity::roles));
@@ -224,7 +221,7 @@ std::vector<std::string> Access::authors_of(std::string_view service) const {
 
 bool Access::may_pass_on(std::string_view source, std::string_view target) const {
   const auto registers = [this](const Roles& roles, std::string_view service) {
-    return roles.allow(Role::register_, service, settings_.matching);
+    return roles.allow(Role::register_, service);
   };
   if (!tokens_ || source == target || registers(settings_.anonymous, target)) return true;
   return !registers(settings_.anonymous, source) &&
@@ -250,7 +247,6 @@ std::optional<Problem> Access::describe(const Request& request, Standing& out) {
   Connection& connection = *request.connection;
   if (settings_.require_certificate && !connection.certificate_names) return refuse_without_certificate(request);
   out.checked = tokens_ != nullptr;
-  out.matching = settings_.matching;
   const Identity* const identity = tokens_ ? identity_of(connection) : nullptr;
   const bool has_token = tokens_ && !connection.login->authorization.empty();
   if (tokens_ && !identity && (has_token || connection.login->line))
@@ -282,7 +278,7 @@ const ServiceFilter& Access::readable_by(Connection& connection) {
     if (roles.allow(Role::read_all)) return filters_[identity];
     patterns.insert(patterns.end(), roles.read_patterns().begin(), roles.read_patterns().end());
   }
-  return filters_[identity] = ServiceFilter(std::move(patterns), settings_.matching);
+  return filters_[identity] = ServiceFilter(std::move(patterns));
 }
 
 void Access::authenticate(Request& request) {
@@ -351,8 +347,8 @@ core::CallerPtr Access::client_of(const Request& head) {
 bool Access::allows(Connection& connection, Role role, std::string_view service) {
   if (!tokens_) return true;
   const Identity* const identity = identity_of(connection);
-  if (identity && identity->roles.allow(role, service, settings_.matching)) return true;
-  if (!settings_.anonymous.allow(role, service, settings_.matching)) return false;
+  if (identity && identity->roles.allow(role, service)) return true;
+  if (!settings_.anonymous.allow(role, service)) return false;
   if (connection.login && !std::exchange(connection.login->counted, true)) ++counts_.anonymous;
   return true;
 }

@@ -54,7 +54,6 @@ struct AccessSettings {
   unsigned failures_per_minute = 60;                        ///< for each address and reason
   std::array<unsigned, traffic_names.size()> per_second{};  ///< for each identity, by Traffic; 0 means no limit
   bool limit_without_tokens = false;
-  Matching matching = Matching::by_parts;  ///< for all APIs, since they share the services
   std::vector<model::IpNetwork> trusted_proxies;
 };
 
@@ -70,7 +69,6 @@ struct Standing {
   bool checked = false;               ///< the node has tokens
   std::string_view authenticated_by;  ///< "token" or "certificate"; empty without an identity
   std::vector<std::string> roles;     ///< its own and the anonymous ones, as the tokens file has them
-  Matching matching = Matching::whole;
   TokenLimits limits;
 };
 

@@ -28,9 +28,7 @@ struct Settings {
   std::optional<model::IpAddress> consul_address = {};
   std::uint16_t consul_port = 0;
 
-  bool shows(const std::string& service) const {
-    return !services || services->allow(Role::register_, service, Matching::by_parts);
-  }
+  bool shows(const std::string& service) const { return !services || services->allow(Role::register_, service); }
 };
 
 }  // namespace muster::api::dns

@@ -45,15 +45,15 @@ bool matches_by_parts(std::string_view pattern, std::string_view name) {
   return true;
 }
 
-bool grants(const std::vector<std::string>& patterns, std::string_view service, Matching matching) {
+bool grants(const std::vector<std::string>& patterns, std::string_view service) {
   if (service == core::requests_service || service == core::retirements_service) service = "*";
-  return !patterns.empty() && (service.empty() || matches_any(patterns, service, matching));
+  return !patterns.empty() && (service.empty() || matches_any(patterns, service));
 }
 
 }  // namespace
 
-bool matches_any(const std::vector<std::string>& patterns, std::string_view service, Matching matching) {
-  const auto matches = matching == Matching::by_parts && has_three_parts(service) ? matches_by_parts : matches_pattern;
+bool matches_any(const std::vector<std::string>& patterns, std::string_view service) {
+  const auto matches = has_three_parts(service) ? matches_by_parts : matches_pattern;
   return std::any_of(patterns.begin(), patterns.end(),
                      [&](const std::string& pattern) { return matches(pattern, service); });
 }
@@ -94,18 +94,18 @@ std::vector<std::string> Roles::texts() const {
   return out;
 }
 
-bool Roles::allow(Role role, std::string_view service, Matching matching) const {
+bool Roles::allow(Role role, std::string_view service) const {
   switch (role) {
     case Role::open:
       return true;
     case Role::read:
-      return read_ || grants(read_patterns_, service, matching);
+      return read_ || grants(read_patterns_, service);
     case Role::register_:
-      return grants(patterns_, service, matching);
+      return grants(patterns_, service);
     case Role::register_or_operate:
-      return operate_ || grants(patterns_, service, matching) || grants(operate_patterns_, service, matching);
+      return operate_ || grants(patterns_, service) || grants(operate_patterns_, service);
     case Role::operate:
-      return operate_ || grants(operate_patterns_, service, matching);
+      return operate_ || grants(operate_patterns_, service);
     case Role::replicate:
       return replicate_;
     case Role::read_all:

@@ -20,18 +20,14 @@ enum class Role : std::uint8_t {
   operate_all,          ///< what affects the nodes, or the services of all teams
 };
 
-/// How a pattern matches a name of three parts, `a@@b@@c`. It matches all other names as a whole.
-enum class Matching : std::uint8_t {
-  whole,
-  by_parts,  ///< `*` stays within one part, unless it is the whole pattern, or alone after its last `@@`
-};
-
 /// For messages about a wrong role.
 inline constexpr std::string_view role_forms =
     "read, operate, replicate or register:PATTERN; read and operate can have a :PATTERN too";
 
 /// Whether one of the patterns matches. All texts are in the form of model::service_key().
-bool matches_any(const std::vector<std::string>& patterns, std::string_view service, Matching matching);
+/// In a name of three parts, `a@@b@@c`, a `*` stays within one part, unless it is the whole pattern, or alone after its
+/// last `@@`.
+bool matches_any(const std::vector<std::string>& patterns, std::string_view service);
 
 /// What a client is allowed to do. No role includes another.
 class Roles {
@@ -41,7 +37,7 @@ class Roles {
   /// meaning. Returns false if the text is none of these.
   bool add(std::string_view role);
   /// `service` is in the form of model::service_key(). If it is empty, the role for any one service is enough.
-  bool allow(Role role, std::string_view service = {}, Matching matching = Matching::whole) const;
+  bool allow(Role role, std::string_view service = {}) const;
   /// Those of `register`, in the form of model::service_key().
   const std::vector<std::string>& patterns() const { return patterns_; }
   const std::vector<std::string>& read_patterns() const { return read_patterns_; }

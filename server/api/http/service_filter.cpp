@@ -43,7 +43,6 @@ ShownGroup shown_group(const std::vector<core::ServiceSummary>& group, const Ser
 
 struct ServiceFilter::Limit {
   std::vector<std::string> patterns;
-  Matching matching = Matching::whole;
   std::string key;
 
   // The last selection of services. These belong to the registry loop.
@@ -52,16 +51,15 @@ struct ServiceFilter::Limit {
   ShownGroups groups;
 };
 
-ServiceFilter::ServiceFilter(std::vector<std::string> patterns, Matching matching) : limit_(std::make_shared<Limit>()) {
+ServiceFilter::ServiceFilter(std::vector<std::string> patterns) : limit_(std::make_shared<Limit>()) {
   std::sort(patterns.begin(), patterns.end());
-  limit_->key = matching == Matching::whole ? "whole" : "by_parts";
+  limit_->key = "only";                                                                 // never empty
   for (const std::string& pattern : patterns) limit_->key.append(",").append(pattern);  // no pattern has a comma
   limit_->patterns = std::move(patterns);
-  limit_->matching = matching;
 }
 
 bool ServiceFilter::matches(std::string_view service) const {
-  return matches_any(limit_->patterns, service, limit_->matching);
+  return matches_any(limit_->patterns, service);
 }
 
 std::string_view ServiceFilter::key() const {

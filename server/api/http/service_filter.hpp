@@ -15,7 +15,7 @@ class ServiceFilter {
  public:
   ServiceFilter() = default;  ///< shows all services
   /// Without patterns, it shows none.
-  ServiceFilter(std::vector<std::string> patterns, Matching matching);
+  explicit ServiceFilter(std::vector<std::string> patterns);
 
   bool shows_all() const { return !limit_; }
   bool shows(std::string_view service) const { return !limit_ || matches(service); }

@@ -69,7 +69,7 @@ constexpr config::Key domain_key() {
 constexpr config::Key keys[] = {
     key<&Settings::listen>(listen_key, Reload::no, {0, 300}, refuse_listen),
     cluster_wide(key<&Settings::datacenter>("consul.datacenter", Reload::no, {1, 63}, refuse_datacenter)),
-    cluster_wide(domain_key(), config::InCluster::equal_and_known),
+    cluster_wide(domain_key()),
     key<&Settings::advertise_address>("consul.advertise_address", Reload::no, {0, 64}, refuse_advertise_address),
     cluster_wide(key<&Settings::shared_agent>("consul.shared_agent", Reload::yes, {})),
     cluster_wide(key<&Settings::alias_odd_names>("consul.alias_odd_names", Reload::no, {})),

@@ -27,8 +27,7 @@ using config::cluster_wide, config::key, config::million, config::Reload;
 
 inline constexpr config::Key keys[] = {
     cluster_wide(
-        key<&Settings::peers>("eureka.peers", Reload::yes, {0, 16}, refuse_peer, config::Shown::urls_with_passwords),
-        config::InCluster::equal_and_known),
+        key<&Settings::peers>("eureka.peers", Reload::yes, {0, 16}, refuse_peer, config::Shown::urls_with_passwords)),
     key<&Settings::ca_file>("eureka.peer_ca_file", Reload::yes, {0, config::path_bytes}, config::refuse_control),
     cluster_wide(key<&Settings::renewal_interval>("eureka.peer_renewal_interval_s", Reload::yes, {1, 3600})),
     key<&Settings::backlog>("eureka.peer_backlog", Reload::yes, {1, 10 * million}),

@@ -85,8 +85,7 @@ struct PartKind {
   /// Change what the listener and the general APIs are given, at the start and at each reload.
   void (*adjust_limits)(net::Limits& limits) = nullptr;
   void (*adjust_apis)(const config::Settings& settings, api::Apis::Settings& apis) = nullptr;
-  bool names_have_parts = false;  ///< `access.pattern_matching = "auto"` then means "by_parts"
-  bool imports = false;           ///< a node that starts with this part waits for Part::import()
+  bool imports = false;  ///< a node that starts with this part waits for Part::import()
   /// The setting with the HOST:PORT at which the part serves clients, if it does. It is checked as `listen` is.
   std::string_view listen_key = {};
   std::uint16_t grpc_port_offset = 0;  ///< if not 0, the part also listens at that port plus this

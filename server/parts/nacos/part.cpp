@@ -118,7 +118,6 @@ PartKind part_kind() {
       .flags = {{"--nacos-listen", listen_key, "HOST:PORT",
                  "Serve Nacos clients: HTTP here, and gRPC at the port plus 1000"}},
       .clients = "Nacos",
-      .names_have_parts = true,
       .listen_key = listen_key,
       .grpc_port_offset = grpc_port_offset};
 }

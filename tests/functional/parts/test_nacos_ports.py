@@ -101,14 +101,14 @@ class Ports(secured.SecuredTest):
             self.assertIn(f"listen: {host}:{port} and nacos.listen: 127.0.0.1:8848 both need port {port}",
                           self.refusal(f"{host}:{port}", "127.0.0.1:8848", "--check-config"))
 
-    def test_only_a_node_with_these_ports_matches_patterns_by_parts(self):
+    def test_patterns_match_by_parts_with_and_without_these_ports(self):
         token = {"Authorization": "Bearer " + self.credentials.token("shop", "register:shop-*")}
-        for config, status, by_parts in ("", 201, None), (NACOS, 403, True):
+        for config in "", NACOS:
             super().start(config)
-            self.expect(status, "PUT", "/v1/services/shop-dev@@g@@pay/instances/a", {"port": 9}, token)
+            self.expect(403, "PUT", "/v1/services/shop-dev@@g@@pay/instances/a", {"port": 9}, token)
             self.expect(201, "PUT", "/v1/services/shop-dev@@pay/instances/a", {"port": 9}, token)
             who = self.expect(200, "GET", "/v1/whoami", None, token).json()
-            self.assertEqual(who.get("patterns_by_parts"), by_parts)
+            self.assertIs(who["patterns_by_parts"], True)
 
 
 if __name__ == "__main__":

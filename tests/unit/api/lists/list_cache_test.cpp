@@ -26,12 +26,7 @@ TEST_CASE("the cache forgets idle lists and those beyond its limit, but none tha
     const auto encode = [](const api::ListPtr&) {
       return std::make_shared<const api::EncodedList>(api::EncodedList{megabyte});
     };
-    cache.at(key)->read(
-        {},
-        [&] {
-          return api::Encoding{cost, encode};
-        },
-        [&](const api::ListResult&) { ++answers; });
+    cache.at(key)->read({}, [&] { return api::Encoding{cost, encode}; }, [&](const api::ListResult&) { ++answers; });
   };
   read("awaited", api::EncodingCost::max());
   for (int key = 0; key < 100; ++key) read(std::to_string(key), {});
@@ -107,7 +102,7 @@ TEST_CASE("a reader of some services gets the same segments until they change") 
   NodeRegistry registry;
   for (const char* service : {"a", "b", "c"}) register_numbers(registry, service, 0, 2);
   const auto readable = [&](const std::string& pattern) {
-    return api::readable_segments(registry.registry()->segments, api::ServiceFilter({pattern}, api::Matching::whole));
+    return api::readable_segments(registry.registry()->segments, api::ServiceFilter(std::vector<std::string>{pattern}));
   };
   const api::Segments of_b = readable("b");
   REQUIRE(of_b.size() == 1);

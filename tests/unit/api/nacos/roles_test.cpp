@@ -65,11 +65,10 @@ TEST_CASE("each request needs its role") {
 }
 
 TEST_CASE("matching by parts keeps a star within one part of a name that has three") {
-  const auto allows = [](const std::string& pattern, const char* service,
-                         api::Matching matching = api::Matching::by_parts) {
+  const auto allows = [](const std::string& pattern, const char* service) {
     api::Roles roles;
     roles.add("register:" + pattern);
-    return roles.allow(api::Role::register_, service, matching);
+    return roles.allow(api::Role::register_, service);
   };
   for (const char* pattern : {"*", "**", "shop-dev@@*", "*@@*@@*-api", "shop-*@@g@@*", "shop-dev@@G@@pay-api"})
     CHECK(allows(pattern, "shop-dev@@g@@pay-api"));
@@ -78,7 +77,6 @@ TEST_CASE("matching by parts keeps a star within one part of a name that has thr
     CHECK_FALSE(allows(pattern, "shop-dev@@g@@pay-api"));
   CHECK_FALSE(allows("dev@@*", "dev"));
   for (const char* other : {"shop-a@@b", "shop-a@@@b", "shop-a@@b@@c@@d"}) CHECK(allows("shop-*", other));
-  CHECK(allows("shop-*", "shop-dev@@g@@pay-api", api::Matching::whole));
 }
 
 TEST_CASE("a comma in a name does not claim the VIP address of another service") {

@@ -52,10 +52,10 @@ TEST_CASE("an event with an unknown cause is listed for those who may read it") 
   CHECK(listed_from_block(of_other)["name"] == "shop");
 
   api::v1::EventQuery query;
-  query.readable = api::ServiceFilter({"shop"}, api::Matching::whole);
+  query.readable = api::ServiceFilter(std::vector<std::string>{"shop"});
   CHECK(listed_from_block(of_instance, query).is_object());
   CHECK(listed_from_block(of_other, query).is_null());
-  query.readable = api::ServiceFilter({"pay"}, api::Matching::whole);
+  query.readable = api::ServiceFilter(std::vector<std::string>{"pay"});
   CHECK(listed_from_block(of_instance, query).is_null());
   query.readable = {};
   query.causes.add(app::cause_number("registered"));
