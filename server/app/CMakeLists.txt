@@ -83,7 +83,6 @@ target_sources(muster_app PRIVATE
   status/alerts_document.cpp
   status/configuration_report.cpp
   status/damaged_data.cpp
-  status/deprecated_metrics.cpp
   status/metrics.cpp
   status/metrics_page.cpp
   status/missing_nodes.cpp
@@ -113,7 +112,9 @@ set_target_properties(muster_app PROPERTIES MUSTER_SMALL_BATCH_MAX 8)  # its sou
 muster_batches(muster_app)
 target_sources(muster_app PRIVATE $<TARGET_OBJECTS:muster_http>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  target_compile_options(muster_app PRIVATE -Wno-mismatched-new-delete -Wno-subobject-linkage)  # as muster_http
+  # The first as for muster_http. In a batch, g++ takes each source for a header, whose classes should not have members
+  # of private types.
+  target_compile_options(muster_app PRIVATE -Wno-mismatched-new-delete -Wno-subobject-linkage)
 endif()
 # Little of this code runs for a request, and -O2 takes much longer for CLI11, spdlog and JSON.
 target_compile_options(muster_app PRIVATE ${MUSTER_LESS_OPTIMISED})

@@ -1,7 +1,6 @@
 target_sources(muster_api PRIVATE
   registration.cpp
   calls.cpp
-  deprecated_fields.cpp
   dry_run.cpp
   event_query.cpp
   long_poll.cpp

@@ -193,10 +193,6 @@ Problem not_ready_problem() {
 }
 
 std::optional<Problem> owned_drain_problem(const core::Outcome& outcome) {
-  if (outcome.result == core::Result::check_refused)
-    return make(409, "earlier-release", "A node runs a release without owners",
-                "Node " + outcome.limit +
-                    " runs a release whose drains have no owner. Upgrade it first, or drain without an owner.");
   if (outcome.result == core::Result::limit_reached && outcome.limit != core::memory_limit_name)
     return make(409, "too-many-owners", "Too many owners have drained this instance",
                 "At most " + std::to_string(core::drain_owners_max) +

@@ -7,7 +7,6 @@
 #include "server/api/http/content.hpp"
 #include "server/api/http/document.hpp"
 #include "server/api/v1/calls.hpp"
-#include "server/api/v1/deprecated_fields.hpp"
 #include "server/api/v1/instance_document.hpp"
 #include "server/api/v1/list_document.hpp"
 #include "server/api/v1/preconditions.hpp"
@@ -99,7 +98,7 @@ void Reads::whoami(const ExchangePtr& exchange) {
   out.key("roles").open_array();
   for (const std::string& role : standing.roles) out.text(role);
   out.close_array();
-  if (standing.matching == Matching::by_parts) out.boolean("patterns_by_parts", true);
+  out.boolean("patterns_by_parts", true);
   if (standing.limits.expires_ms) out.time("expires_at", *standing.limits.expires_ms);
   if (!standing.limits.networks.empty()) {
     out.key("networks").open_array();
@@ -153,9 +152,7 @@ void Reads::self_preservation(const ExchangePtr& exchange) {
   for (const core::Preservation& preservation : view.preservations) write_preservation(out, preservation);
   out.close_array().key("missing_nodes").open_array();
   for (const std::string& address : view.missing) out.text(address);
-  out.close_array();
-  write_holds(out, view, registry_.core().peers({.monotonic = registry_.monotonic(), .wall_ms = registry_.wall_ms()}));
-  out.close_object();
+  out.close_array().close_object();
   respond_document(*exchange, std::move(text));
 }
 

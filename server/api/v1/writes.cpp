@@ -12,7 +12,6 @@
 #include "server/api/http/content.hpp"
 #include "server/api/http/uri.hpp"
 #include "server/api/http/warning.hpp"
-#include "server/api/v1/deprecated_fields.hpp"
 #include "server/api/v1/dry_run.hpp"
 #include "server/api/v1/instance_document.hpp"
 #include "server/api/v1/preconditions.hpp"
@@ -395,8 +394,7 @@ void Writes::undo_metadata(const ExchangePtr& exchange) {
 void Writes::release_preservation(const ExchangePtr& exchange) {
   if (const auto problem = refuse_parameters(exchange->target.query)) return refuse(*exchange, *problem);
   const std::vector<std::string>& segments = exchange->target.segments;
-  std::string kind = model::to_lower(without_blanks(segments[2]));
-  if (kind == deprecated_node_kind) kind = "node";
+  const std::string kind = model::to_lower(without_blanks(segments[2]));
   std::string name;  // the rest of the path: users often do not encode the slash of a subnet
   for (std::size_t i = 3; i < segments.size(); ++i) name.append(i == 3 ? "" : "/").append(segments[i]);
   const bool is_of_service = kind == core::to_string(core::ScopeKind::service) && !name.empty();

@@ -9,7 +9,6 @@
 
 #include "proto/model/sorting.hpp"
 #include "server/app/process/version.hpp"
-#include "server/app/status/deprecated_metrics.hpp"
 
 namespace muster::app {
 namespace {
@@ -51,8 +50,6 @@ class Families {
     begin(name, help, MetricType::Gauge);
     add({}, static_cast<double>(value));
   }
-
-  void add_deprecated(const ClusterFacts& cluster) { add_deprecated_metrics(families_, cluster.peers); }
 
   std::string text() const { return prometheus::TextSerializer().Serialize(families_); }
 
@@ -259,8 +256,6 @@ void add_peers(Families& out, const ClusterFacts& cluster) {
        [](const auto& peer) { return peer.leases; });
   each("muster_peer_differing_records", "Records that differed at the last comparison with the peer.",
        [](const auto& peer) { return peer.comparison ? peer.comparison->differing : 0; });
-  each("muster_peer_withheld_records", "Instances that the peer does not get, because its version cannot read them.",
-       [](const auto& peer) { return peer.withheld.records; });
   each("muster_peer_differing_settings", "Cluster-wide settings that differ at the peer. The tokens count as one.",
        [&](const auto& peer) {
          const auto found = cluster.differing_settings.find(peer.origin);
@@ -402,7 +397,6 @@ std::string metrics_text(const MetricsSnapshot& snapshot) {
   add_security(families, snapshot);
   add_process(families, snapshot);
   add_reported(families, snapshot.reported);
-  families.add_deprecated(snapshot.cluster);
   return families.text();
 }
 

@@ -1,6 +1,7 @@
 #include "server/app/status/node_document.hpp"
 
-#include <ctime>
+#include <chrono>
+#include <format>
 
 #include <nlohmann/json.hpp>
 
@@ -12,15 +13,6 @@ namespace muster::app {
 namespace {
 
 using Json = nlohmann::ordered_json;
-
-std::string utc(core::WallMs wall_ms) {
-  const auto seconds = static_cast<std::time_t>(wall_ms / 1000);
-  std::tm parts{};
-  ::gmtime_r(&seconds, &parts);
-  char text[40];
-  const std::size_t size = std::strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &parts);
-  return std::string(text, size) + "Z";
-}
 
 Json value_of(const config::Value& value) {
   return std::visit([](const auto& one) { return Json(one); }, value);
@@ -49,7 +41,7 @@ std::string node_document(const NodeFacts& facts, const config::Loaded& configur
   out["build"] = build();
   out["state"] = facts.state;
   out["role"] = facts.clustered ? "cluster" : "single";
-  out["started"] = utc(facts.started_ms);
+  out["started"] = std::format("{:%FT%TZ}", std::chrono::sys_seconds(std::chrono::seconds(facts.started_ms / 1000)));
   out["address"] = facts.address;
   out["port"] = facts.port;
   out["warnings"] = Json::array();

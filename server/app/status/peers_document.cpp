@@ -7,7 +7,6 @@
 
 #include "config/printable.hpp"
 #include "proto/v1/json_writer.hpp"
-#include "server/api/v1/deprecated_fields.hpp"
 #include "server/app/status/missing_nodes.hpp"
 
 namespace muster::app {
@@ -17,13 +16,6 @@ using Json = nlohmann::ordered_json;
 
 std::int64_t milliseconds(core::Monotonic span) {
   return std::chrono::duration_cast<std::chrono::milliseconds>(span).count();
-}
-
-Json with_deprecated_fields(Json object) {
-  for (const auto& [old_name, new_name] : api::v1::renamed_peer_fields)
-    if (const auto field = object.find(std::string(new_name)); field != object.end())
-      object.emplace(std::string(old_name), Json(*field));
-  return object;
 }
 
 Json endpoint_of(const net::PeerEndpointStatus& endpoint) {
@@ -116,10 +108,10 @@ Json peer_of(const ClusterFacts& facts, const core::PeerView& peer) {
   out["ready"] = peer.ready;
   out["leases"] = peer.leases;
   out["registry"] = comparison_of(peer);
-  out["withheld"] = {{"records", peer.withheld.records}, {"examples", keys_of(peer.withheld.examples)}};
+  out["withheld"] = {{"records", 0}, {"examples", Json::array()}};
   const auto differing = facts.differing_settings.find(peer.origin);
   out["differing_settings"] = differing == facts.differing_settings.end() ? Json(nullptr) : Json(differing->second);
-  out["link"] = link ? with_deprecated_fields(link_of(*link)) : Json(nullptr);
+  out["link"] = link ? link_of(*link) : Json(nullptr);
   return out;
 }
 
@@ -165,7 +157,7 @@ std::string peers_document(const ClusterFacts& facts, const api::ServiceFilter& 
   for (const net::PeerRefusalStatus& one : facts.links.refusals) refused.push_back(refusal_of(one));
   out["refused"] = std::move(refused);
   Json peers = Json::array();
-  for (const core::PeerView& peer : facts.peers) peers.push_back(with_deprecated_fields(peer_of(facts, peer)));
+  for (const core::PeerView& peer : facts.peers) peers.push_back(peer_of(facts, peer));
   out["peers"] = std::move(peers);
   out.update(Json::parse(facts.parts));
   if (!readable.shows_all()) drop_hidden_examples(out, readable);

@@ -107,7 +107,7 @@ TEST_CASE("metrics without services are valid, and no series occurs twice") {
     CHECK((one.starts_with("muster_") || one.starts_with("process_")));
     CHECK(series.insert(one.substr(0, one.rfind(' '))).second);
   }
-  CHECK(series.contains("muster_http_requests_total{api=\"v1\",code=\"5xx\",face=\"v1\"}"));
+  CHECK(series.contains("muster_http_requests_total{api=\"v1\",code=\"5xx\"}"));
   CHECK(series.contains("muster_evictions_total{cause=\"preservation_expired\"}"));
 }
 
