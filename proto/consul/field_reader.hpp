@@ -62,7 +62,7 @@ class FieldReader {
   bool text(Element value, std::string& out) { return v1::read_text(value, field_, out, faults_); }
   bool boolean(Element value, bool& out) { return v1::read_boolean(value, field_, out, faults_); }
 
-  // 0.3.0 took any value for the fields that it ignored. So these only warn of a wrong one.
+  // These only warn of a wrong value: they read fields that a registration can do without.
   bool text_or_warn(Element value, std::string& out);
   bool boolean_or_warn(Element value, bool& out);
   bool count_or_warn(Element value, std::uint32_t& out);

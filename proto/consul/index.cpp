@@ -28,24 +28,17 @@ std::optional<Index> Index::parse(std::string_view text) {
   Index out;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out.value_);
   if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  constexpr unsigned counter_bits = std::numeric_limits<double>::digits - long_hash_bits;
+  constexpr unsigned counter_bits = std::numeric_limits<double>::digits - hash_bits;
   return (out.counter() + 1) >> counter_bits == 0 ? out : Index();
 }
 
-bool Index::is_of_another_life(std::uint64_t started_s, std::uint64_t now_s) const {
+bool Index::is_of_another_life(std::uint64_t started_s) const {
   constexpr std::uint64_t own_counter_min = 1'000'000;  // a lower one is that of a real Consul
-  constexpr std::uint64_t year_s = 31'536'000;
-  // 0.3.0 gives out fewer digits if its clock is behind. Read as a short index, that lies years ahead.
-  const std::uint64_t seconds = counter() > now_s + year_s ? value_ >> long_hash_bits : counter();
-  return seconds >= own_counter_min && seconds < started_s;
+  return counter() >= own_counter_min && counter() < started_s;
 }
 
 Index Index::next(std::uint64_t counter_min, std::uint64_t hash) const {
-  const auto with = [&](unsigned bits) { return of(std::max((value_ >> bits) + 1, counter_min), hash, bits); };
-  const Index shorter = with(short_hash_bits);
-  if (!shorter.is_long()) return shorter;
-  counter_min = std::max(counter_min, (long_min >> long_hash_bits) + 1);
-  return with(long_hash_bits);
+  return Index(std::max(counter() + 1, counter_min) << hash_bits | (hash & hash_mask));
 }
 
 }  // namespace muster::consul

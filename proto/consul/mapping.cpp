@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::string_view reserved_prefix = "consul-";
 constexpr std::string_view id_key = "consul-id", name_key = "consul-name", agent_key = "consul-agent";
-/// The agent of a caller over loopback. `agent_key` then has the address by which 0.3.0 knows that caller.
+/// The agent of a caller over loopback. `agent_key` then has the address of loopback.
 constexpr std::string_view agent_host_key = "consul-agent-host";
 constexpr std::string_view url_key = "consul-url", region_key = "consul-region";
 constexpr std::string_view tag_override_key = "consul-tag-override";
@@ -77,7 +77,7 @@ std::optional<model::FieldError> store_checks(const Service& service, model::Ins
     if (std::ranges::count(checks, check.id, &model::Check::id) > 1)
       return model::FieldError{"CheckID", "must differ for each check"};
     check.resolve = !model::parse_ip_address(service.address);
-    // Since 0.3.0, a gRPC check of a port with this metadata has TLS. No other mark of the port overrules GRPCUseTLS.
+    // A gRPC check of a port with this metadata has TLS. No other mark of the port overrules GRPCUseTLS.
     const bool has_tls =
         check.tls || std::ranges::count(service.meta, model::Metadata::value_type("secure", "true")) > 0;
     if (check.kind == model::CheckKind::grpc && out.secure_port.enabled && !has_tls)

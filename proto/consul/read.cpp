@@ -206,7 +206,7 @@ bool BodyReader::catalog_update(Element value, CatalogUpdate& out) {
     return ignore(name, part);
   });
   if (!read) return false;
-  // Scripts for 0.4.0 remove checks this way. Consul keeps them, and a tool that changes only a service, such as
+  // An empty list removes the checks. Consul keeps them, and a tool that changes only a service, such as
   // Terraform, sends an empty list with SkipNodeUpdate.
   out.removes_checks = out.service && check_fields.has_empty_list && !check_fields.has_check && !out.keeps_node;
   if (out.service && out.service->name.empty()) return fail("Service.Service", "is missing");

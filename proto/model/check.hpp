@@ -30,8 +30,7 @@ std::optional<CheckKind> parse_check_kind(std::string_view name);
 /// The values are stored.
 enum class CheckState : std::uint8_t { passing, warning, failing, expired };
 
-/// Nodes of 0.3.0 ignore all of this. Only a named check can ask for more than verification. Each number is 0 unless it
-/// was given.
+/// Only a named check can ask for more than verification. Each number is 0 unless it was given.
 struct CheckOptions {
   static constexpr std::uint32_t interval_max_ms = 30U * 24 * 3'600'000, timeout_max_ms = 300'000;
   /// The values are stored.
@@ -48,7 +47,6 @@ struct CheckOptions {
   bool no_redirects = false;
   std::string server_name = {};  ///< for TLS, in place of the host name
   std::string body = {};
-  // Nodes of 0.6.0 keep these two, but verify nothing.
   bool verifies = false;           ///< the certificate of the target; it is decided when the check is registered
   std::string verified_name = {};  ///< the host that the definition named, if the nodes connect to another in its place
 
@@ -147,7 +145,7 @@ enum class CheckOutcome : std::uint8_t {
 };
 
 struct CheckResult {
-  /// The status of `name_not_allowed` if the name has no address at all. Nodes of 0.4.0 would refuse a new outcome.
+  /// The status of `name_not_allowed` if the name has no address at all.
   static constexpr std::uint16_t unresolved_name = 1;
   /// The statuses of `bad_response` if the TLS handshake has failed.
   static constexpr std::uint16_t tls_failed = 1, untrusted_certificate = 2, certificate_of_other_name = 3,

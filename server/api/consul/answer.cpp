@@ -112,7 +112,7 @@ Answer::Answer(const ListSource& source, const Answer* last, std::uint64_t now_s
   join_parts(source);
   if (plain.empty()) plain = {text};
 
-  hash = body_hash = wire::hash_of_list(plain);
+  hash = wire::hash_of_list(plain);
   for (const auto& part : parts) {
     hash += part->definitions;
     bytes += part->bytes;

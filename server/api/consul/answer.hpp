@@ -30,7 +30,6 @@ struct Answer : EncodedList {
   /// Of the body, and so the same at nodes with the same instances. For the list of services it also covers the
   /// definitions of their instances, since APISIX reads those again only when the index of that list changes.
   std::uint64_t hash = 0;
-  std::uint64_t body_hash = 0;  ///< what 0.3.0 puts into an index
   /// Grows with each change of the hash, and is at least the time of that change: see wire::Index.
   std::uint64_t counter = 0;
   bool has_collided = false;  ///< the last change does not show in the bits of the hash that an index has

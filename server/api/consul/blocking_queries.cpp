@@ -23,10 +23,7 @@ constexpr core::Monotonic restless_pause{100'000};
 constexpr core::Monotonic isolated_wait = std::chrono::seconds(5);
 
 bool is_up_to_date(wire::Index index, const Answer& answer) {
-  const bool is_later = index.counter() >= answer.counter;
-  if (index.has_hash(answer.hash)) return is_later || !answer.has_collided;
-  // Otherwise a client that alternates between this node and one of 0.3.0 would never wait.
-  return is_later && index.is_long() && index.has_hash(answer.body_hash);
+  return index.has_hash(answer.hash) && (index.counter() >= answer.counter || !answer.has_collided);
 }
 
 }  // namespace
@@ -101,8 +98,7 @@ void BlockingQueries::respond_with_newest(Client client) {
 bool BlockingQueries::doubts_absence(const Client& client, const Answer& answer) const {
   const Question& question = client.question;
   const bool of_one = question.is_of_one_service();
-  if (client.index.is_of_another_life(started_s_, wire::index_seconds(registry_.wall_ms())) &&
-      may_lack_instances(registry_)) {
+  if (client.index.is_of_another_life(started_s_) && may_lack_instances(registry_)) {
     registry_.notice(core::Reader::of_earlier_life);
     return !of_one || answer.empty();
   }

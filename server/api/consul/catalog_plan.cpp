@@ -43,7 +43,7 @@ core::EntryPtr CatalogPlan::any_external() const {
   return nullptr;
 }
 
-/// 0.4.0 ignored ServiceID, so scripts leave it out, or give the service's name. Their checks must not hide the other
+/// Scripts may leave out ServiceID, or give the service's name. Their checks must not hide the other
 /// services of the node.
 void CatalogPlan::assign_checks_to(const wire::Service& service) {
   core::EntryPtr known = find(service.id);
@@ -88,7 +88,7 @@ std::optional<CatalogPlan::Step> CatalogPlan::step_for(const std::string& id) co
     if (update_.service && update_.defines(id)) known.tags = update_.service->tags;
     return Step{{std::move(known)}, entry};
   }
-  // As in 0.4.0, the services of one node may each bring their own Address.
+  // The services of one node may each bring their own Address.
   const bool moves = !update_.service;
   Step step{wire::update_service(update_, known, moves), entry};
   if (wire::key_of(step.updated.service) != entry->key())

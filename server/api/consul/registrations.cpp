@@ -75,7 +75,7 @@ void Writes::normalize(const Exchange& exchange, wire::Service& service) const {
   wire::normalize(service, is_beside_node && settings_.may_check_loopback && registry_.core().refill().single);
 }
 
-/// ID@127.0.0.1 does not tell the hosts of two nodes apart. The first keeps that key, which 0.3.0 understands.
+/// ID@127.0.0.1 does not tell the hosts of two nodes apart. The first keeps that key, which stored instances have.
 bool Writes::needs_agent_in_key(const Exchange& exchange, const wire::Service& service) const {
   if (service.loopback.empty() || !(is_localhost(service.address) || service.address == "localhost")) return false;
   bool is_taken = false;
@@ -118,7 +118,7 @@ void Writes::register_service(const ExchangePtr& exchange) {
   put_after_trying_old_addresses(exchange, service);
 }
 
-/// A service beside the node follows the address of their host. For 0.3.0, that was the one of loopback.
+/// A service beside the node follows the address of their host. 0.3.0 has stored the one of loopback.
 Writes::Replaced Writes::at_earlier_addresses_of_node(const wire::Service& service) const {
   Replaced out;
   if (service.loopback.empty() || service.address != service.agent) return out;

@@ -195,7 +195,7 @@ class WithoutData(musterd.DaemonTest):
     config = CONFIG
 
     def test_a_client_of_an_earlier_life_keeps_its_lists(self):
-        consul, earlier = Consul(consul_port(self.daemon)), 2_000_000 << 22
+        consul, earlier = Consul(consul_port(self.daemon)), 2_000_000 << 16
         consul.register("first", Check={"TTL": "1h"})
         self.assertEqual(consul.addresses("other", "index=99999999&wait=10ms"), [])  # an index of a real Consul
         for path in "catalog/services?", "health/service/first?passing&", "health/service/other?":

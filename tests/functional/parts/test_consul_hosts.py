@@ -162,7 +162,7 @@ class MovedNode(unittest.TestCase):
                 local.register("beside", Check=PASSING)
                 self.assertEqual(local.addresses("beside", ""), [address])
                 instance, = node.get("/v1/services/beside").json()["instances"]
-                self.assertEqual(instance["metadata"]["consul-agent"], "127.0.0.1")  # 0.3.0 needs it after a rollback
+                self.assertEqual(instance["metadata"]["consul-agent"], "127.0.0.1")
 
 
 class TwoNodes(unittest.TestCase):

@@ -2,7 +2,6 @@
 """Goal: filters and indexes of Consul's API mean what they mean in Consul.
 Method: one real node. Consul 1.7.3 selects the same instances for each row of SELECTED."""
 import sys
-import time
 import urllib.parse
 from pathlib import Path
 from typing import Any
@@ -95,16 +94,12 @@ class Indexes(musterd.DaemonTest):
                  ("check/pass/service:web?note=x", None, False), ("check/fail/service:web", None, False),
                  ("service/register", {**web, "Port": 2}, True),
                  ("service/register", {**web, "Meta": {"a": "b"}}, True), ("service/deregister/web", None, True)]
-        of_0_3 = (int(time.time()) - 1_767_225_600) << 22
-        for first in 0, of_0_3:
-            index = consul.get(f"catalog/services?index={first}").index
-            self.assertGreater(index, first)
-            for path, body, changes in steps:
-                consul.put("agent/" + path, body)
-                sent = str(index) if first else f"{index:.14g}"  # as Lua prints it
-                before, index = index, consul.get(f"catalog/services?index={sent}&wait=1ms").index
-                self.assertTrue(index > before if changes else index == before, path)
-        self.assertEqual(consul.get(f"catalog/services?index={of_0_3:.14g}"), consul.get("catalog/services"))
+        index = consul.get("catalog/services").index
+        for path, body, changes in steps:
+            consul.put("agent/" + path, body)
+            before, index = index, consul.get(f"catalog/services?index={index:.14g}&wait=1ms").index  # as Lua prints it
+            self.assertTrue(index > before if changes else index == before, path)
+        self.assertEqual(consul.get("catalog/services?index=1.3152576396811e+14"), consul.get("catalog/services"))
 
 
 class LargeLists(musterd.DaemonTest):

@@ -4,7 +4,7 @@
 
 #include "proto/consul/index.hpp"
 
-// Goal: an index survives Lua and JavaScript, and never falls. Method: indexes of both forms, at several dates.
+// Goal: an index survives Lua and JavaScript, and never falls. Method: indexes at several dates.
 namespace muster::consul {
 namespace {
 
@@ -25,10 +25,10 @@ TEST_CASE("Consul's index has at most 14 digits, also in 20 and in 47 years") {
   CHECK_FALSE(first.has_hash(0));
 }
 
-TEST_CASE("Consul's index grows from that of Consul, of 0.3.0 and of a wrong clock") {
+TEST_CASE("Consul's index grows from that of Consul and of a wrong clock") {
   const std::uint64_t now_s = GENERATE(0U, 1U, 21U) * index_year_s + 1;
-  for (const std::uint64_t sent : {std::uint64_t{7}, index_year_s << 16, fifteen_digits - 1, fifteen_digits,
-                                   (index_year_s << 22) + 4'000'000, 21 * index_year_s << 22}) {
+  for (const std::uint64_t sent :
+       {std::uint64_t{7}, index_year_s << 16, fifteen_digits - 1, fifteen_digits, 1000 * index_year_s << 16}) {
     const Index next = sent_index(sent).next(now_s, 5);
     CHECK(next.value() > sent);
     CHECK(next.value() >> 53 == 0);
@@ -36,13 +36,11 @@ TEST_CASE("Consul's index grows from that of Consul, of 0.3.0 and of a wrong clo
   }
 }
 
-TEST_CASE("both forms of Consul's index tell whether they are older than the node") {
-  const std::uint64_t now_s = GENERATE(1U, 21U) * index_year_s;
-  for (const unsigned bits : {16U, 22U}) {
-    CHECK(sent_index((now_s - 11) << bits).is_of_another_life(now_s - 10, now_s));
-    CHECK_FALSE(sent_index((now_s - 10) << bits).is_of_another_life(now_s - 10, now_s));
-  }
-  CHECK_FALSE(sent_index(99'999'999).is_of_another_life(now_s, now_s));
+TEST_CASE("Consul's index tells whether it is older than the node") {
+  const std::uint64_t started_s = GENERATE(1U, 21U) * index_year_s;
+  CHECK(sent_index((started_s - 1) << 16).is_of_another_life(started_s));
+  CHECK_FALSE(sent_index(started_s << 16).is_of_another_life(started_s));
+  CHECK_FALSE(sent_index(99'999'999).is_of_another_life(started_s));
 }
 
 TEST_CASE("an index that Lua has rounded is no error") {
