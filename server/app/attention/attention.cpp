@@ -67,7 +67,7 @@ void Attention::look_up_versions(const std::string& service, const FailureSeries
   query.service = service;
   query.since_ms = series.since_ms - deployment_memory.count();
   query.limit = api::v1::event_limit_max;
-  history_.find(query, [this, service, asked = series](const std::string& events) {
+  history_.search(query, [this, service, asked = series](const EventSearch& events, bool /*partial*/) {
     FailureSeries found = asked;
     read_versions(events, running_versions(registry_.service(service)), found);
     if (found.version == asked.version && found.previous_version.empty()) return;  // a peer may know more

@@ -1,9 +1,9 @@
 #pragma once
 
 #include <string>
-#include <string_view>
 #include <vector>
 
+#include "server/app/events/event_search.hpp"
 #include "server/app/events/flapping.hpp"
 
 // Joins a series of failures with the deployment that has brought it.
@@ -21,8 +21,8 @@ struct RunningVersion {
 /// Returns the instance's metadata `version`, cut as in events. Empty if it has none.
 std::string version_of(const core::Entry& entry);
 
-/// Sets the versions of the series, as far as they can be told. `events` is a document of GET /v1/events with those of
-/// its service since `deployment_memory` before the first failure, the oldest first. `running` are of that service too.
-void read_versions(std::string_view events, const std::vector<RunningVersion>& running, FailureSeries& series);
+/// Sets the versions of the series, as far as they can be told. `events` has searched backwards for those of its
+/// service since `deployment_memory` before the first failure. `running` are of that service too.
+void read_versions(const EventSearch& events, const std::vector<RunningVersion>& running, FailureSeries& series);
 
 }  // namespace muster::app

@@ -46,8 +46,7 @@ EventHistory::EventHistory(boost::asio::io_context& loop, Log& log, std::size_t 
       ring_(events_max, settings_.started_ms),
       timeline_(Clock::now()),
       archive_(archive_for(loop, log, settings_, timeline_)),
-      queries_(loop, ring_, archive_.get(), settings_.registry,
-               [this](const EventSearch& search, bool partial) { return document(search, partial); }),
+      queries_(loop, ring_, archive_.get(), settings_.registry),
       timer_(loop) {
   if (archive_) {
     resize(events_max);
@@ -226,7 +225,7 @@ api::v1::EventQuery EventHistory::without_stale_removals(api::v1::EventQuery que
 }
 
 void EventHistory::find(const api::v1::EventQuery& query, const api::v1::EventsDone& done) {
-  queries_.begin(EventSearch(query, last_), done);
+  search(query, [this, done](const EventSearch& found, bool partial) { done(document(found, partial)); });
 }
 
 std::string EventHistory::document(const EventSearch& search, bool partial) {

@@ -72,8 +72,12 @@ class EventHistory : public parts::Reporter {
   /// instances. But one that left in an earlier run may have returned since, and be missing only for the moment.
   api::v1::EventQuery without_stale_removals(api::v1::EventQuery query) const;
   /// Calls `done` within a second, if need be with a partial page.
+  void search(const api::v1::EventQuery& query, const EventQueries::Done& done) {
+    queries_.begin(EventSearch(query, last_), done);
+  }
+  /// Like search(), but `done` gets the body of GET /v1/events.
   void find(const api::v1::EventQuery& query, const api::v1::EventsDone& done);
-  /// Forgets the open calls of find(), without a response.
+  /// Forgets the open searches, without a response.
   void drop_searches() { queries_.drop(); }
   /// Stores the rest. Call it after the loop has ended.
   void finish();

@@ -20,13 +20,13 @@ constexpr std::size_t searches_of_all_max = 64;
 
 struct EventQueries::Open {
   EventSearch search;
-  api::v1::EventsDone done;
+  Done done;
   boost::asio::steady_timer deadline;
 };
 
 EventQueries::EventQueries(boost::asio::io_context& loop, const EventRing& ring, EventArchive* archive,
-                           Registry registry, Document document)
-    : loop_(loop), ring_(ring), archive_(archive), registry_(std::move(registry)), document_(std::move(document)) {}
+                           Registry registry)
+    : loop_(loop), ring_(ring), archive_(archive), registry_(std::move(registry)) {}
 
 bool EventQueries::has_older_in_file() const {
   return archive_ != nullptr && ring_.max() != 0 && archive_->reach().first < ring_.reach().first;
@@ -49,12 +49,12 @@ bool EventQueries::completes_in_memory(EventSearch& search) const {
   return false;
 }
 
-void EventQueries::begin(EventSearch search, const api::v1::EventsDone& done) {
+void EventQueries::begin(EventSearch search, const Done& done) {
   if (search.needs_hosts()) {
     ring_.teach_hosts(search);
     if (archive_ == nullptr) search.learn_last_hosts({});
   }
-  if (completes_in_memory(search)) return done(document_(search, /*partial=*/false));
+  if (completes_in_memory(search)) return done(search, /*partial=*/false);
   std::size_t of_all = 0;
   for (const auto& [reader, queue] : waiting_) of_all += queue.size();
   auto& queue = waiting_[search.query().reader];
@@ -71,10 +71,10 @@ void EventQueries::begin(EventSearch search, const api::v1::EventsDone& done) {
   take_turn();
 }
 
-void EventQueries::give_up(EventSearch& search, const api::v1::EventsDone& done) const {
+void EventQueries::give_up(EventSearch& search, const Done& done) const {
   // The ring may have further matches by address, so it does not count as read.
   if (search.needs_hosts() && search.range().backwards) ring_.offer_to(search);
-  done(document_(search, /*partial=*/true));
+  done(search, /*partial=*/true);
 }
 
 void EventQueries::remove(const std::shared_ptr<Open>& open) {
@@ -98,7 +98,7 @@ void EventQueries::take_turn() {
         give_up(waiting->search, waiting->done);
       } else if (completes_in_memory(waiting->search)) {
         remove(waiting);
-        waiting->done(document_(waiting->search, /*partial=*/false));
+        waiting->done(waiting->search, /*partial=*/false);
       }
     }
     take_turn();

@@ -19,14 +19,13 @@ class EventArchive;
 class EventQueries {
  public:
   using Registry = std::function<core::RegistryViewPtr()>;
-  using Document = std::function<std::string(const EventSearch& search, bool partial)>;
+  using Done = std::function<void(const EventSearch& search, bool partial)>;
 
   /// `archive` may be null. It and `ring` must outlive this object.
-  EventQueries(boost::asio::io_context& loop, const EventRing& ring, EventArchive* archive, Registry registry,
-               Document document);
+  EventQueries(boost::asio::io_context& loop, const EventRing& ring, EventArchive* archive, Registry registry);
 
   /// Calls `done` within a second, if need be with a partial page.
-  void begin(EventSearch search, const api::v1::EventsDone& done);
+  void begin(EventSearch search, const Done& done);
   /// Forgets the open searches, without a response.
   void drop() { waiting_.clear(); }
   /// How far back searches reach.
@@ -37,7 +36,7 @@ class EventQueries {
 
   bool has_older_in_file() const;
   bool completes_in_memory(EventSearch& search) const;
-  void give_up(EventSearch& search, const api::v1::EventsDone& done) const;
+  void give_up(EventSearch& search, const Done& done) const;
   void remove(const std::shared_ptr<Open>& open);
   void take_turn();
 
@@ -45,7 +44,6 @@ class EventQueries {
   const EventRing& ring_;
   EventArchive* archive_;
   Registry registry_;
-  Document document_;
   std::map<std::string, std::deque<std::shared_ptr<Open>>> waiting_;  ///< by reader; no queue is empty
   std::string last_reader_;                                           ///< whose turn it was
   bool is_reading_ = false;
