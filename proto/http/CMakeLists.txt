@@ -10,7 +10,6 @@ if(MUSTER_SANITIZE)
   target_compile_options(muster_http PRIVATE -O0)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  # With -O2, g++ 12 reports coroutines of Asio whose memory Asio allocates and frees itself. In a batch, it takes
-  # each source for a header, whose classes should not have members of private types.
-  target_compile_options(muster_http PRIVATE -Wno-mismatched-new-delete -Wno-subobject-linkage)
+  # When it optimises, g++ reports coroutines of Asio whose memory Asio allocates and frees itself.
+  target_compile_options(muster_http PRIVATE -Wno-mismatched-new-delete)
 endif()

@@ -19,9 +19,6 @@ struct PeerAddress {
 /// Why a text is not the address of a node.
 struct PeerAddressError {
   const char* reason = "";
-  /// The configuration accepts the text nevertheless, since released versions start with it. The node never dials such
-  /// an entry, and reports it as invalid.
-  bool tolerated = false;
 };
 
 /// The characters of a host name or an IPv4 address.

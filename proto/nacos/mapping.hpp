@@ -12,7 +12,8 @@
 #include "proto/nacos/messages.hpp"
 #include "proto/nacos/write.hpp"
 
-// Translates between the names and instances of Nacos and those of the registry. docs/nacos-api.md has the table.
+// Translates between the names and instances of Nacos and those of the registry. docs/reference/nacos-api.md has the
+// table.
 namespace muster::nacos {
 
 // Metadata that Nacos's clients do not see. The last three are only overrides.

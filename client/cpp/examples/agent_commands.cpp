@@ -41,7 +41,7 @@ muster::Policy policy_in(const Json& arguments) {
   const std::string name = arguments.value("policy", "round_robin");
   const auto found = policies.find(name);
   if (found == policies.end()) {
-    throw std::runtime_error("there is no policy " + name.substr(0, 100) + "; see docs/load-balancing.md");
+    throw std::runtime_error("there is no policy " + name.substr(0, 100) + "; see docs/clients/load-balancing.md");
   }
   return found->second;
 }

@@ -66,7 +66,7 @@ class Admin {
     std::string owner = {};          ///< The instance stays drained until each owner has ended its drain.
   };
 
-  /// An event of `GET /v1/watch`, as docs/watch.md describes it.
+  /// An event of `GET /v1/watch`, as docs/reference/watch.md describes it.
   struct Event {
     std::string node = {};
     std::string name = {};  ///< `service`, `change` or `synced`. Ignore others.

@@ -4,6 +4,10 @@
 #include <utility>
 #include <variant>
 
+#if _GLIBCXX_RELEASE < 16
+#error "muster's C++ client needs GCC 16 or later. With an older compiler, use the C library: muster/muster.h."
+#endif
+
 namespace muster {
 
 /// What kind of error it is. The message of the error says what to do next.

@@ -52,7 +52,7 @@ if(MUSTER_SANITIZE)
   target_compile_options(muster_client_registry PRIVATE -O0)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  # With -O2, g++ 12 reports coroutines of Asio whose memory Asio allocates and frees itself.
+  # When it optimises, g++ reports coroutines of Asio whose memory Asio allocates and frees itself.
   target_compile_options(muster_client_registry PRIVATE -Wno-mismatched-new-delete)
 endif()
 

@@ -1,1 +1,0 @@
-#include "proto/model/url_parts.hpp"
