@@ -1,8 +1,6 @@
 #!/usr/bin/env python3
 """Lets the tests in tests/functional/thin_clients control the client. Each line of standard input is a command in JSON;
 the README of the tests explains the commands."""
-from __future__ import annotations
-
 import dataclasses
 import json
 import os
@@ -145,7 +143,7 @@ def options(arguments: List[str]) -> Dict[str, Any]:
         elif name.startswith("--") and setting in numbers:
             found[setting] = float(value)
         else:
-            raise muster.SettingError(f"unknown option {name}; see docs/clients.md for the settings")
+            raise muster.SettingError(f"unknown option {name}; see docs/clients/overview.md for the settings")
     return found
 
 

@@ -1,6 +1,4 @@
 """The address that an instance registers with."""
-from __future__ import annotations
-
 import contextlib
 import os
 import socket

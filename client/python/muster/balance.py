@@ -1,6 +1,4 @@
 """Picks the endpoints for the calls to one service, and learns from how these calls end."""
-from __future__ import annotations
-
 import logging
 import math
 import queue

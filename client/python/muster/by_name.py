@@ -1,6 +1,4 @@
 """Requests to `http://orders/path`: which URLs name a service, and their URL at an instance."""
-from __future__ import annotations
-
 import functools
 import re
 from typing import Callable, Optional

@@ -1,7 +1,5 @@
 """Reads and writes cache files, which survive a restart of the program: one for each service, and one for the nodes.
 Clients of all languages use the same files."""
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import json

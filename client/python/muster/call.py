@@ -1,6 +1,4 @@
 """A call to one endpoint, from its begin to its outcome."""
-from __future__ import annotations
-
 from typing import Any, Optional, Tuple
 
 from .choice import Choice

@@ -1,6 +1,4 @@
 """Sends a request to the cluster: to one node after another, until one responds."""
-from __future__ import annotations
-
 import collections
 import json
 import logging

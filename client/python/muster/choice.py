@@ -1,6 +1,4 @@
 """What a program says about the endpoint that it wants for a call."""
-from __future__ import annotations
-
 from typing import Mapping, NamedTuple, Optional, Tuple
 
 from .errors import SettingError

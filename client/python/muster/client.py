@@ -1,6 +1,4 @@
 """The client: a program creates one, and uses it for all services."""
-from __future__ import annotations
-
 import atexit
 import json
 import logging
@@ -8,9 +6,8 @@ import os
 import random
 import sys
 import threading
-import typing
 import weakref
-from typing import TYPE_CHECKING, Any, Callable, Dict, List, Mapping, Optional, Tuple, Union, cast
+from typing import Any, Callable, Dict, List, Mapping, Optional, Tuple, Union, Unpack, cast
 
 from . import keeper, signals, uwsgi_fork
 from .address import choose
@@ -20,7 +17,6 @@ from .caller import Caller
 from .choice import Metadata
 from .clock import Clock
 from .credentials import RenewingTransport, Token
-from .deprecated import adapted_transport, old_keyword
 from .errors import LimitReached, SettingError
 from .finder import Finder
 from .listing import Endpoint, Listing
@@ -31,17 +27,11 @@ from .settings import REGISTRATIONS_MAX, Options, Settings, instance_key, servic
 from .subscription import SUBSCRIPTIONS_MAX, Subscription
 from .workers import Workers, is_worker
 
-if TYPE_CHECKING:
-    from typing_extensions import Unpack  # type checkers have it built in
-else:
-    Unpack = getattr(typing, "Unpack", Optional)  # only for typing.get_type_hints; Python has it since 3.11
-
 
 class Client:
     """A client of one cluster. Safe to use from any thread. Call `close` at the end, or use the client in a `with`
     block. If the program ends without this, the client still cancels its registrations, but does not drain them."""
 
-    @old_keyword("chance", "rng")
     def __init__(self, settings: Optional[Settings] = None, *, transport: Any = None, clock: Optional[Clock] = None,
                  rng: Optional[random.Random] = None, **options: Unpack[Options]):
         """Give the settings as keywords, `Client(nodes=["http://10.0.0.1:8761"], poll_ms=1000)`, or as a `Settings`
@@ -55,7 +45,7 @@ class Client:
         self.clock = clock or Clock()
         self._rng = rng or random.Random()
         self.cache = Cache(self.settings.cache_dir, self.settings.nodes)
-        self._transport = adapted_transport(transport) if transport else RenewingTransport(self.settings)
+        self._transport = transport or RenewingTransport(self.settings)
         self._has_given_transport = bool(transport)
         self._token = Token(self.settings)
         self._own_names = OwnNames(self.settings.caller_name)

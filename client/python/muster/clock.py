@@ -1,6 +1,4 @@
 """Clocks. Durations use monotonic time. Incarnations and the dates of files use wall time."""
-from __future__ import annotations
-
 import time
 
 NEVER = float("inf")

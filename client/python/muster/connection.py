@@ -1,6 +1,4 @@
 """Applies the time limits of an attempt to a connection of http.client, on which urllib and requests are built."""
-from __future__ import annotations
-
 import contextlib
 import contextvars
 import http.client
@@ -82,7 +80,7 @@ class Limited(http.client.HTTPConnection):
                 attempts.has_left = True
                 if self._sent_at is not None:
                     attempts.body_s += time.monotonic() - self._sent_at
-                attempts.check_time(socket.timeout)
+                attempts.check_time(TimeoutError)
                 self.sock.settimeout(attempts.limit(attempts.read_s))
             super().send(data)
             self._sent_at = time.monotonic() if self._attempts else None

@@ -1,6 +1,4 @@
 """The token and the files for TLS. No error contains the token."""
-from __future__ import annotations
-
 import contextlib
 import logging
 import os

@@ -1,6 +1,4 @@
 """Ejection: an endpoint is not used for a while if its calls fail, and those to the others do not."""
-from __future__ import annotations
-
 import random
 from typing import Dict, Sequence, Set
 

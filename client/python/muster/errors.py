@@ -1,6 +1,4 @@
 """The errors of this package. Their texts say what to do next."""
-from __future__ import annotations
-
 from typing import Optional
 
 

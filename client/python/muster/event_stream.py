@@ -1,6 +1,4 @@
 """Parses a stream of events: the format text/event-stream, which browsers read with EventSource."""
-from __future__ import annotations
-
 from typing import Dict, Iterator, NamedTuple, Optional
 
 from .settings import RESPONSE_BYTES_MAX

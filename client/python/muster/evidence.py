@@ -1,7 +1,5 @@
 """Whether a call should leave the endpoint that is first in line for a second one. evidence.hpp of the C++ client has
 the reasons for the formulas."""
-from __future__ import annotations
-
 import math
 from typing import NamedTuple
 

@@ -1,7 +1,5 @@
 """Finds services. Up to eight threads poll the services that the program uses, and discover nodes. One more thread
 writes the cache files."""
-from __future__ import annotations
-
 import concurrent.futures
 import logging
 import random

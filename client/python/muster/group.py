@@ -1,7 +1,5 @@
 """The endpoints of a service with some metadata: which of them can serve a call, which are ejected, whose turn it is, and
 who owns a key."""
-from __future__ import annotations
-
 import random
 from typing import Container, Dict, List, Optional, Sequence, Tuple
 

@@ -2,8 +2,6 @@
 
 This is weighted rendezvous hashing (Thaler and Ravishankar, 1998) over a fixed number of slots. Logarithms are whole
 numbers, as in Ceph's straw2 buckets, so that all languages agree on each owner."""
-from __future__ import annotations
-
 import array
 import hashlib
 import math

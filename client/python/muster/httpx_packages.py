@@ -1,7 +1,5 @@
 """httpx and its fork httpx2 have the same interface, but neither accepts the classes of the other. A program may have
 one or both, so a transport serves each request with the package that made it."""
-from __future__ import annotations
-
 import importlib
 from typing import Any
 

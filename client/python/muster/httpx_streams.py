@@ -1,6 +1,4 @@
 """The bodies of requests and responses of httpx. Each class wraps a blocking or an asynchronous stream."""
-from __future__ import annotations
-
 import contextlib
 import functools
 import time

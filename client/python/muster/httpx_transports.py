@@ -1,6 +1,4 @@
 """The transports for httpx and httpx2. Only `with_httpx` imports this file, since it needs one of these packages."""
-from __future__ import annotations
-
 import asyncio
 import contextlib
 import ssl

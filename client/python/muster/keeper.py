@@ -3,8 +3,6 @@
 The master must have no thread (see uwsgi_fork.py), and has no hook in its loop. A fork would not do: `os.fork` fails in
 a sub-interpreter, and the copy would hold the application's files and locks. So the keeper is a new program,
 keeper_main.py. Its standard input is a socket, whose other side only the processes of the server have."""
-from __future__ import annotations
-
 import json
 import logging
 import os

@@ -1,6 +1,4 @@
 """The program of the keeper: see keeper.py. It ends with its standard input: when the server ends or reloads."""
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -1,11 +1,7 @@
 """The endpoints and lists that a program gets. They are immutable."""
-from __future__ import annotations
-
 import dataclasses
 import re
 from typing import Any, Dict, Mapping, Optional, Tuple
-
-from .deprecated import OldListingNames, old_field
 
 WEIGHT, WEIGHT_MAX = 100, 10_000
 ZERO = re.compile(r"[-+]?0+(\.0+)?")
@@ -33,9 +29,8 @@ class Endpoint:
         return self.status == "UP" and bool(self.address) and bool(self.secure_port if secure else self.port)
 
 
-@old_field("missing", "preserved")
 @dataclasses.dataclass(frozen=True)
-class Listing(OldListingNames):
+class Listing:
     """The endpoints of one service, sorted by id, and how current they are."""
 
     service: str

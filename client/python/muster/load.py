@@ -1,6 +1,4 @@
 """What the client knows about the calls to one endpoint: how many are in flight, how long they take, and how they end."""
-from __future__ import annotations
-
 import math
 from typing import Optional
 

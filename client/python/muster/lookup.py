@@ -1,7 +1,5 @@
 """Resolves host names within a time limit. getaddrinfo has none, so a thread calls it. A result that arrives late serves
 the next caller."""
-from __future__ import annotations
-
 import os
 import socket
 import threading

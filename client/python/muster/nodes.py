@@ -1,6 +1,4 @@
 """Chooses the node for each request. Keeps the client's order of nodes, their quarantines, and the discovered nodes."""
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import random
@@ -8,7 +6,6 @@ import threading
 from typing import Collection, Dict, Iterable, List, Optional
 
 from .clock import Clock, doubled
-from .deprecated import OldNodesNames, old_keyword
 from .errors import SettingError
 from .settings import NODES_MAX, Settings, node_url
 
@@ -24,7 +21,7 @@ class _Quarantine:
         self.probing = False
 
 
-class Nodes(OldNodesNames):
+class Nodes:
     """Safe to use from any thread."""
 
     def __init__(self, settings: Settings, clock: Clock, rng: random.Random):
@@ -60,7 +57,6 @@ class Nodes(OldNodesNames):
             self._arrange()
             return True
 
-    @old_keyword("rested", "healthy_only")
     def next(self, tried: Collection[str] = (), healthy_only: bool = False) -> Optional[str]:
         """Returns the node for the next attempt of a request that was already sent to the nodes in `tried`. Returns
         None if all other nodes sent Retry-After. With `healthy_only`, also returns None if all other nodes are in

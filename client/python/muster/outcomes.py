@@ -1,6 +1,4 @@
 """The ways in which a call can end, and what a status or an exception says about the endpoint."""
-from __future__ import annotations
-
 import errno
 import http.client
 from collections.abc import Iterator
@@ -23,7 +21,7 @@ _CLASSES = (
     (CALLER_ERROR, {"InvalidURL", "LocalProtocolError", "UnsupportedProtocol", "PoolTimeout", "EmptyPoolError"}),
     (NOT_SENT, {"ConnectionRefusedError", "gaierror", "SSLCertVerificationError", "ConnectError", "ConnectTimeout",
                 "ConnectTimeoutError", "ClientConnectorError", "ConnectionTimeoutError", "CertificateError"}),
-    (TIMEOUT, {"TimeoutError", "timeout", "Timeout", "TimeoutException"}),
+    (TIMEOUT, {"TimeoutError", "Timeout", "TimeoutException"}),
     (NETWORK_ERROR, {"ConnectionError", "SSLError", "TransportError", "ProtocolError", "ClientConnectionError",
                      "ClientPayloadError", "IncompleteReadError", "HttpProcessingError"}),
 )

@@ -1,6 +1,4 @@
 """The services that the program is, for the header Muster-Caller. client/CONTRACT.md has the rules."""
-from __future__ import annotations
-
 from urllib.parse import quote
 
 NAMES_MAX = 8

@@ -1,6 +1,4 @@
 """Ways to choose one of the usable endpoints. They come sorted by id. Nothing here is thread-safe."""
-from __future__ import annotations
-
 import itertools
 import math
 import random

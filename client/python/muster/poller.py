@@ -1,6 +1,4 @@
 """Updates the list of a service with a poll. client/CONTRACT.md has the rules."""
-from __future__ import annotations
-
 import logging
 import threading
 from typing import Any, Callable, Dict

@@ -1,6 +1,4 @@
 """Registers one instance, renews its lease, and cancels it at the end. A thread of its own sends all requests."""
-from __future__ import annotations
-
 import dataclasses
 import logging
 import os

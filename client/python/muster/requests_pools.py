@@ -1,7 +1,5 @@
 """The pools and the responses of urllib3, as the adapter for requests needs them. Only `with_requests` imports this
 file, since it needs that package."""
-from __future__ import annotations
-
 import contextlib
 import time
 from collections.abc import Iterator

@@ -1,7 +1,5 @@
 """Reads the head of a response. http.client takes 103 for the final response, waits for the chunks of a 304, keeps
 white space and line breaks in values, allows only 100 fields, and spends a sixth of a request's time on them."""
-from __future__ import annotations
-
 import http.client
 
 HEAD_BYTES_MAX = 1 << 20

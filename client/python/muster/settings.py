@@ -1,15 +1,11 @@
 """The settings and their defaults; `docs/clients/overview.md` explains each. Also checks names and URLs."""
-from __future__ import annotations
-
 import dataclasses
 import ipaddress
 import os
-import random
 import re
 import secrets
 from typing import Iterable, Mapping, Optional, Tuple, TypedDict, Union
 
-from .deprecated import OldSettingsNames, listed_field, old_field
 from .errors import SettingError
 
 NODES_MAX = 64
@@ -44,10 +40,8 @@ def _nodes_of_environment() -> Tuple[str, ...]:
     return tuple(part.strip() for part in os.environ.get("MUSTER_NODES", "").split(",") if part.strip()) or (DEFAULT_NODE,)
 
 
-@listed_field("hold_ms", "preserve_ms")
-@old_field("hold_ms", "preserve_ms")
 @dataclasses.dataclass(frozen=True)
-class Settings(OldSettingsNames):
+class Settings:
     """Durations are in milliseconds. Wrong values raise SettingError."""
 
     nodes: Iterable[str] = dataclasses.field(default_factory=_nodes_of_environment)
@@ -105,10 +99,10 @@ class Settings(OldSettingsNames):
         object.__setattr__(self, "aliases", {host: service_key(service) for host, service in self.aliases.items()})
         self._complete_credentials()
         for field in dataclasses.fields(self):
-            if field.type not in ("float", "int"):
+            if field.type not in (float, int):
                 continue
             value = getattr(self, field.name)
-            least = 0 if field.name in ("preserve_ms", "hold_ms", "drain_ms", "ready_timeout_ms", "attempt_timeout_ms", "warm_up_ms") else 1
+            least = 0 if field.name in ("preserve_ms", "drain_ms", "ready_timeout_ms", "attempt_timeout_ms", "warm_up_ms") else 1
             if isinstance(value, bool) or not isinstance(value, (int, float)) or not least <= value < 1e10:
                 raise SettingError(f"{field.name} is {value!r}; give a number of at least {least}")
 
@@ -158,8 +152,6 @@ class Options(TypedDict, total=False):
     warm_up_ms: float
     aliases: Mapping[str, str]
     caller_name: Optional[str]
-    hold_ms: float
-    chance: Optional[random.Random]
 
 
 def service_key(service: str) -> str:

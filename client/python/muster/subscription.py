@@ -1,6 +1,4 @@
 """Calls a function of the program when the list of a service changes."""
-from __future__ import annotations
-
 import inspect
 import logging
 from collections.abc import Callable

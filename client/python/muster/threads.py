@@ -2,8 +2,6 @@
 
 The kernel gives a signal to any thread that does not block it. On one of ours, uWSGI's handler would end Python, and
 wait for ever for the main thread. Outside uWSGI, nothing here changes a signal mask."""
-from __future__ import annotations
-
 import _thread
 import contextlib
 import inspect

@@ -1,7 +1,5 @@
 """Sends an HTTP request to a node, and fails if the response is not complete in time. Opens a new connection for each
 request, unless the caller keeps one. Does not follow redirects, and does not use proxies."""
-from __future__ import annotations
-
 import contextlib
 import http.client
 import io

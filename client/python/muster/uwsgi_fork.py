@@ -4,8 +4,6 @@ uWSGI forks from C, at its start and for each new worker, and by default does no
 the interpreter's lock at that moment, or waits for it, the worker hangs for ever, before any hook could repair that. So
 in that process the client sends its requests on the caller's thread, and its threads start in the workers. Where they
 cannot renew a lease, keeper.py does."""
-from __future__ import annotations
-
 import logging
 import os
 import signal

@@ -1,6 +1,4 @@
 """What the client knows about one service, and how each response changes it. The caller passes the time."""
-from __future__ import annotations
-
 from typing import Any, Dict, List, Mapping, Optional, Tuple
 
 from .balance import Balancer

@@ -1,7 +1,5 @@
 """What the streams have sent: the list of each service, and the cursor from which the next stream continues. Also decides
 when to open the next one. client/CONTRACT.md has the rules."""
-from __future__ import annotations
-
 import json
 import random
 from typing import Any, Dict, Iterable, Optional

@@ -1,6 +1,4 @@
 """Follows the stream of changes of all services, and opens another one when it ends. client/CONTRACT.md has the rules."""
-from __future__ import annotations
-
 import json
 import logging
 import random

@@ -2,8 +2,6 @@
 
 Otherwise the worker that started last would replace the others, and cancel for all of them when it is recycled. They
 share a temporary file with their incarnation, and each holds a lock on it, which the kernel releases after a crash."""
-from __future__ import annotations
-
 import contextlib
 import hashlib
 import logging

@@ -1,6 +1,4 @@
 """Helpers for several tests: a clock that the tests move, and a transport whose responses they determine."""
-from __future__ import annotations
-
 import json
 import logging
 import os

@@ -32,7 +32,7 @@ def end():
 class EndTest(unittest.TestCase):
     def run_program(self, text, wrapper=()):
         """Returns the lines that it printed, sorted, and its exit code."""
-        command = [*wrapper, sys.executable, "-W", "ignore", "-c", PROGRAM + text]  # newer versions of Python warn about forks
+        command = [*wrapper, sys.executable, "-W", "ignore", "-c", PROGRAM + text]  # Python warns about forks
         done = subprocess.run(command, cwd=os.path.dirname(HERE), capture_output=True, text=True, timeout=50, check=False)
         self.assertEqual(done.stderr, "")
         return sorted(done.stdout.splitlines()), done.returncode

@@ -123,7 +123,7 @@ class ForkTest(unittest.TestCase):
                 os.write(writing, b"b")
 
         with muster.Client(nodes=[A], transport=Script(respond), poll_ms=5) as client, warnings.catch_warnings():
-            warnings.simplefilter("ignore")  # newer versions of Python warn about forks
+            warnings.simplefilter("ignore")  # Python warns about forks
             client.on_change("orders", changed)
             self.assertTrue(has_list.wait(PATIENCE_S))
             for uses_client in (True, False):

@@ -43,7 +43,7 @@ class WorkersTest(unittest.TestCase):
         self.addCleanup(pipe.close)
         process = FORKS.Process(target=work, args=(other_end, self.folder, port, status))
         with warnings.catch_warnings(), other_end:
-            warnings.simplefilter("ignore")  # newer versions of Python warn about forks
+            warnings.simplefilter("ignore")  # Python warns about forks
             process.start()
         self.addCleanup(process.join)
         self.addCleanup(process.kill)
