@@ -3,9 +3,9 @@ add_subdirectory(cpp/examples)
 add_subdirectory(cpp/tests/balance)
 add_subdirectory(cpp/tests/registry)
 
-find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
-find_program(MUSTER_GO go REQUIRED)      # golang-go
-find_program(MUSTER_NODE node REQUIRED)  # nodejs
+find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
+find_program(MUSTER_GO go REQUIRED)
+find_program(MUSTER_NODE node REQUIRED)
 
 add_test(NAME client.python
   COMMAND Python3::Interpreter -m unittest discover --start-directory tests --top-level-directory .
@@ -20,9 +20,7 @@ add_test(NAME client.go
 set_tests_properties(client.go PROPERTIES LABELS "unit;slow" TIMEOUT 600
   ENVIRONMENT "GOPROXY=off;GOTOOLCHAIN=local;GOFLAGS=;GOWORK=off;CGO_ENABLED=1;GOCACHE=${PROJECT_SOURCE_DIR}/build/go-cache")
 
-# Node 18 needs the names of the files; it does not accept a folder.
-file(GLOB node_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/node ${CMAKE_CURRENT_SOURCE_DIR}/node/test/*.test.js)
 add_test(NAME client.node
-  COMMAND ${MUSTER_NODE} --test ${node_tests}
+  COMMAND ${MUSTER_NODE} --test "test/*.test.js"
   WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}/node)
 set_tests_properties(client.node PROPERTIES LABELS "unit;slow" TIMEOUT 300)

@@ -62,8 +62,6 @@ export interface Settings {
    * How long to preserve instances that disappear for no known reason. Default: 0, the lease duration of each instance.
    */
   preserveMs: number;
-  /** @deprecated Use `preserveMs`. */
-  holdMs?: number;
   /** Failed calls in a row that eject an endpoint, if the others work. Default: 3. */
   ejectAfter: number;
   /** Length of the first ejection. Default: 10000. */
@@ -220,8 +218,6 @@ export class Listing {
   readonly ageMs: number | null;
   /** Ids of listed instances that are missing from the last response for no known reason. */
   readonly preserved: readonly string[];
-  /** @deprecated Use `preserved`. */
-  readonly missing: readonly string[];
   readonly endpoints: readonly Endpoint[];
   /** The endpoints that are UP. */
   get up(): Endpoint[];
@@ -278,8 +274,6 @@ export interface NodesShown {
   nodes: string[];
   configured: string[];
   discovered: string[];
-  /** @deprecated Use `discovered`. */
-  learnt?: string[];
   /** The nodes in quarantine: URL and milliseconds left. */
   quarantined: Record<string, number>;
   /** The node that gets the next request; null if all sent Retry-After. */

@@ -203,7 +203,7 @@ function settingsOf(words) {
     else if (name === '--watch' && ['true', 'false'].includes(value)) found.watch = value === 'true';
     else if (Object.hasOwn(TEXT_OPTIONS, name)) found[TEXT_OPTIONS[name]] = value;
     else if (/^--[a-z]+(-[a-z]+)*$/.test(name)) found[camel(name.slice(2))] = Number(value);
-    else throw new SettingError(`unknown option ${name}; see docs/clients.md for the settings`);
+    else throw new SettingError(`unknown option ${name}; see docs/clients/overview.md for the settings`);
   }
   return found;
 }

@@ -6,7 +6,6 @@ import { Cache } from './cache.js';
 import { Caller } from './caller.js';
 import { Clock } from './clock.js';
 import { TlsFiles } from './credentials.js';
-import { withOldNodesNames } from './deprecated.js';
 import { ClosedError, LimitError, MusterError, RefusedError, SettingError, UnavailableError } from './errors.js';
 import { fetchByName } from './fetch.js';
 import { Finder } from './finder.js';
@@ -226,13 +225,13 @@ export class Client extends EventEmitter {
   async nodes() {
     await this.#finder.ready;
     const { nodes } = this.#parts.caller;
-    return withOldNodesNames({
+    return {
       nodes: nodes.order,
       configured: [...this.#settings.nodes],
       discovered: nodes.discovered,
       quarantined: Object.fromEntries(nodes.quarantined),
       current: nodes.next(),
-    });
+    };
   }
 
   /** Counters since the start, and the last errors. */

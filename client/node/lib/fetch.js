@@ -4,14 +4,9 @@
  * client/CONTRACT.md has the rules.
  */
 import { domainToUnicode } from 'node:url';
-import { givenDispatcher, globalDispatcher } from './by_name/connections.js';
-import { Exchange, FORGOTTEN } from './by_name/exchange.js';
-import { isNewer } from './by_name/handlers.js';
+import { globalDispatcher } from './by_name/connections.js';
+import { Exchange } from './by_name/exchange.js';
 import { MusterError } from './errors.js';
-
-/** The `fetch` of Node 18 keeps responses that the program has forgotten, and so their calls would never end. */
-const KEEPS_RESPONSES = parseInt(process.versions.undici ?? '5', 10) < 6;
-const forgotten = new FinalizationRegistry((body) => body.locked || body.cancel(FORGOTTEN).catch(() => {}));
 
 /** The `fetch` of these runtimes ignores the dispatcher, and would ask the name service for the service's name. */
 const OTHER_RUNTIME = ['Bun', 'Deno'].find((name) => name in globalThis);
@@ -48,7 +43,7 @@ export async function fetchByName(parts, input, init, how) {
     const advice = 'get an endpoint with client.service(name).call(), and fetch its address';
     throw new MusterError(`client.fetch cannot call a service by name under ${OTHER_RUNTIME}, whose fetch has no dispatcher; ${advice}`, 'ERR_MUSTER_RUNTIME');
   }
-  const dispatcher = new Dispatcher(givenDispatcher(input, init), {
+  const dispatcher = new Dispatcher(init?.dispatcher, {
     timing: parts,
     how,
     signal: init?.signal === undefined ? input.signal : init.signal,
@@ -60,11 +55,7 @@ export async function fetchByName(parts, input, init, how) {
   const get = (target, name) => (name === 'dispatcher' ? dispatcher : target[name]);
   const options = init instanceof Request ? new Proxy(init, { get }) : { ...init, dispatcher };
   try {
-    const response = await fetch(input, options);
-    if (!KEEPS_RESPONSES || !response.body) return response;
-    const shown = Object.create(response);
-    forgotten.register(shown, response.body);
-    return shown;
+    return await fetch(input, options);
   } catch (error) {
     throw dispatcher.shared.error instanceof MusterError ? dispatcher.shared.error : error;
   }
@@ -80,7 +71,7 @@ class Dispatcher {
   }
 
   dispatch(request, handler) {
-    const lower = this.own ?? globalDispatcher(isNewer(handler));
+    const lower = this.own ?? globalDispatcher();
     const host = this.hasLeft ? null : serviceAt(request.origin);
     this.hasLeft = host === null;
     if (this.hasLeft) return lower.dispatch(request, handler);
@@ -91,7 +82,7 @@ class Dispatcher {
   }
 
   get isMockActive() {
-    return (this.own ?? globalDispatcher(true) ?? globalDispatcher(false)).isMockActive;
+    return (this.own ?? globalDispatcher()).isMockActive;
   }
 }
 

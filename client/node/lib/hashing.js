@@ -4,13 +4,10 @@
  * stay below 2^53, so that JavaScript computes them exactly.
  */
 import { createHash } from 'node:crypto';
+import { crc32 } from 'node:zlib';
 
 export const SLOTS = 2 ** 20;
 const LOGS = Float64Array.from({ length: 1025 }, (_, at) => Math.round(Math.log2(1 + at / 1024) * 2 ** 32));
-const CRC = Int32Array.from({ length: 256 }, (_, byte) => {
-  for (let bit = 0; bit < 8; bit += 1) byte = (byte >>> 1) ^ (byte & 1 ? 0xedb88320 : 0);
-  return byte;
-});
 
 /** The last step of MurmurHash3, for 32 bits. Each bit of the value changes about half of the result. */
 export function mix(value) {
@@ -19,16 +16,9 @@ export function mix(value) {
   return (value ^ (value >>> 16)) >>> 0;
 }
 
-/** CRC-32 as in zlib. Node 18 has no function for it. */
-function crc32(bytes) {
-  let crc = -1;
-  for (const byte of bytes) crc = CRC[(crc ^ byte) & 0xff] ^ (crc >>> 8);
-  return ~crc;
-}
-
 /** @param {string} key */
 export function slotOf(key) {
-  return mix(crc32(Buffer.from(key))) % SLOTS;
+  return mix(crc32(key)) % SLOTS;
 }
 
 /** -log2(value / 2^32) in units of 2^-32, for a value from 1 to 2^32 - 1. */

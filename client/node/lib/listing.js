@@ -1,5 +1,4 @@
 /** The endpoints and lists that a program gets. They are immutable. */
-import { addOldListingNames } from './deprecated.js';
 
 const WEIGHT = 100;
 const WEIGHT_MAX = 10_000;
@@ -55,7 +54,6 @@ export class Listing {
     return this.endpoints.filter((one) => one.status === 'UP');
   }
 }
-addOldListingNames(Listing.prototype);
 
 /** Returns a map from ids to endpoints. Throws if the document is not a list of instances. */
 export function endpointsOf(document) {

@@ -1,7 +1,6 @@
 /** The settings and their defaults; docs/clients/overview.md explains each. Also checks names and URLs. */
 import { randomBytes } from 'node:crypto';
 import { isIPv6 } from 'node:net';
-import { addOldSettings, preserveOption } from './deprecated.js';
 import { SettingError } from './errors.js';
 
 /** The limit of configured nodes, and also of discovered nodes. */
@@ -71,10 +70,8 @@ export function settle(options = {}, environment = process.env) {
   found.aliases = aliasesOf(aliases);
   found.callerName = callerNameOf(rest.callerName);
   for (const [name, [usual, least]] of Object.entries(NUMBERS)) {
-    const given = name === 'preserveMs' ? preserveOption({ ...options }, Object.keys({ ...found, ...NUMBERS })) : name;
-    found[name] = number(given, rest[given] ?? usual, least);
+    found[name] = number(name, rest[name] ?? usual, least);
   }
-  addOldSettings(found);
   for (const name of Object.keys(rest)) {
     if (Object.hasOwn(found, name)) continue;
     throw new SettingError(`there is no setting ${name}; the settings are ${Object.keys(found).join(', ')}`);

@@ -21,7 +21,7 @@ const secrets = { headers: { authorization: 'Bearer made-up', cookie: 'a=1' } };
 async function serve(request, response) {
   const { method, url, headers } = request;
   const body = (await request.toArray().catch(() => [])).join('');
-  delete headers['sec-fetch-mode']; // Node 26 sends it only to loopback addresses and with TLS
+  delete headers['sec-fetch-mode']; // Node sends it only to loopback addresses and with TLS
   const [, kind, value] = url.split('/');
   if (kind === 'status') response.writeHead(Number(value)).end();
   else if (kind === 'path') response.writeHead(Number(value), { location: '/' }).end('moved');
@@ -145,17 +145,6 @@ test('a certificate may be for the host name, the service or the address', async
   const { fields, asked, dispatcher } = await secureInstance(context, 'IP:127.0.0.1');
   await clientOf([{ ...fields, host_name: '127.0.0.1' }]).ask('https://orders/', { dispatcher });
   assert.equal(asked[0][0], 'orders', 'an address is not sent as SNI');
-});
-
-const skip = parseInt(process.versions.node, 10) >= 24 && 'the dispatcher of a Request is private';
-test('the dispatcher of a Request is used by name as by address', { skip }, async (context) => {
-  const { fields, dispatcher } = await secureInstance(context, 'IP:127.0.0.1');
-  const { ask } = clientOf([fields]);
-  for (const init of [undefined, { method: 'POST' }, { dispatcher: await agent() }]) {
-    const trial = (send, at) => send(new Request(at, { dispatcher }), init);
-    const expected = await resultOf(trial, fetch, `https://127.0.0.1:${fields.secure_port}`);
-    assert.deepEqual(await resultOf(trial, ask, 'https://orders'), expected);
-  }
 });
 
 test('a connection is not used for a name that its certificate lacks, nor without trust', async (context) => {

@@ -11,7 +11,7 @@ import net from 'node:net';
 import { test } from 'node:test';
 import { Call, Client } from '../index.js';
 import { Balancer } from '../lib/balance.js';
-import { asOlder, isNewer } from '../lib/by_name/handlers.js';
+import { Controller } from '../lib/by_name/handlers.js';
 import { fetchByName, RetryBudget } from '../lib/fetch.js';
 import { settle } from '../lib/settings.js';
 import { agent } from './instances.js';
@@ -274,16 +274,17 @@ test('a deadline counts against an instance only while the program waits for its
   for (const [isRead, expected] of [[false, 100], [true, 95]]) {
     const { signal, expire } = deadline();
     let left = 8; // pieces of the response; then the instance hangs
-    const dispatch = (_, given) => {
-      const handler = isNewer(given) ? asOlder(given) : given;
+    const dispatch = (_, handler) => {
+      const controller = new Controller(() => {});
       const send = () => {
-        while (left > 0) {
+        while (left > 0 && !controller.paused) {
           left -= 1;
-          if (!handler.onData(Buffer.alloc(1 << 17))) return;
+          handler.onResponseData(controller, Buffer.alloc(1 << 17));
         }
       };
-      handler.onConnect(() => {});
-      handler.onHeaders(200, [], () => queueMicrotask(send), 'OK');
+      handler.onRequestStart(controller, {});
+      controller.beginResponse([], () => queueMicrotask(send));
+      handler.onResponseStart(controller, 200, {}, 'OK');
       send();
     };
     await withInstances({ a: silent }, async ({ ask, points, balancer }) => {

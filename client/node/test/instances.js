@@ -58,6 +58,5 @@ export function certificate(context, names) {
 /** A dispatcher of the class that `fetch` uses by default. */
 export async function agent(options) {
   await fetch('data:,x'); // creates the global dispatcher
-  const [newer, older] = [2, 1].map((version) => globalThis[Symbol.for(`undici.globalDispatcher.${version}`)]);
-  return new (newer ?? older).constructor(options);
+  return new globalThis[Symbol.for('undici.globalDispatcher.2')].constructor(options);
 }

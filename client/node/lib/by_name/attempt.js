@@ -8,8 +8,12 @@ import { flatHeaders } from './handlers.js';
 /** @typedef {import('./handlers.js').Handler} Handler */
 /** @typedef {Pick<import('../../index.js').Client, 'settings'|'clock'>} Timing */
 /**
- * @typedef {Pick<Handler, 'onHeaders'|'onData'|'onComplete'> & {onFailure: (outcome: Outcome, error: any) => void}}
- *   Listener
+ * @typedef {object} Listener
+ * @property {(status: number, headers: any[], resume: () => void, text: string) => void} onHeaders
+ *   `headers` has names and values in turn
+ * @property {(chunk: Uint8Array) => boolean} onData false pauses the response until `resume` is called
+ * @property {() => void} onComplete
+ * @property {(outcome: Outcome, error: any) => void} onFailure
  */
 
 const LATE = ['ETIMEDOUT', 'UND_ERR_HEADERS_TIMEOUT', 'UND_ERR_BODY_TIMEOUT'];
@@ -85,24 +89,27 @@ export class Attempt {
   /** @returns {Handler} */
   #handler() {
     return {
-      onConnect: (abort) => {
-        if (this.#isOver) return abort();
-        this.#abort = abort;
+      onRequestStart: (controller) => {
+        if (this.#isOver) return controller.abort();
+        this.#abort = (reason) => controller.abort(reason);
         this.#endConnectLimit();
       },
-      onHeaders: (status, headers, resume, text) => {
-        if (this.#isOver || status < 200) return true;
+      onResponseStart: (controller, status, headers, text) => {
+        if (this.#isOver || status < 200) return;
         this.#endAttemptLimit();
-        return this.#listener.onHeaders(status, flatHeaders(headers), resume, text);
+        const raw = Array.isArray(controller.rawHeaders) ? controller.rawHeaders : headers;
+        this.#listener.onHeaders(status, flatHeaders(raw), () => controller.resume(), text);
       },
-      onData: (chunk) => this.#isOver || this.#listener.onData(chunk),
-      onComplete: () => {
+      onResponseData: (controller, chunk) => {
+        if (!this.#isOver && !this.#listener.onData(chunk)) controller.pause();
+      },
+      onResponseEnd: () => {
         this.#abort = null;
         if (this.#isOver) return;
         this.#finish();
         this.#listener.onComplete();
       },
-      onError: (error) => this.#fail(error),
+      onResponseError: (_, error) => this.#fail(error),
     };
   }
 

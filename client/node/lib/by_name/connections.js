@@ -11,7 +11,7 @@ import { runInThisContext } from 'node:vm';
 /** @typedef {import('../../index.js').Endpoint} Endpoint */
 
 const DNS_NAME = /^(?=.{1,253}$)[\w-]+(\.[\w-]+)*$/;
-const [OLDER_GLOBAL, NEWER_GLOBAL] = [1, 2].map((version) => Symbol.for(`undici.globalDispatcher.${version}`));
+const GLOBAL_DISPATCHER = Symbol.for('undici.globalDispatcher.2');
 const MAIN_GLOBAL = runInThisContext('globalThis'); // Jest gives a test another one, but the same `fetch`
 const COPIES_MAX = 4096; // of one dispatcher; the idle connections of a dropped copy close by themselves
 
@@ -24,23 +24,10 @@ let opening = null;
 
 /**
  * The dispatcher that `fetch` uses by default.
- * @param {boolean} isNewer whether it must take the newer kind of handler
  * @returns {Dispatcher}
  */
-export function globalDispatcher(isNewer) {
-  const key = isNewer ? NEWER_GLOBAL : OLDER_GLOBAL;
-  return Reflect.get(globalThis, key) ?? Reflect.get(MAIN_GLOBAL, key);
-}
-
-/**
- * The dispatcher that the program has given to `fetch`, as an option or in a `Request`. In Node 24, that of a `Request`
- * is a private field, which only `fetch` can read.
- * @param {unknown} input
- * @param {{dispatcher?: Dispatcher}} [init]
- * @returns {Dispatcher|undefined}
- */
-export function givenDispatcher(input, init) {
-  return init?.dispatcher ?? (input instanceof Request ? field(input, 'dispatcher') : undefined);
+export function globalDispatcher() {
+  return Reflect.get(globalThis, GLOBAL_DISPATCHER) ?? Reflect.get(MAIN_GLOBAL, GLOBAL_DISPATCHER);
 }
 
 /**

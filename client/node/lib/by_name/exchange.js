@@ -1,7 +1,7 @@
 /** One request to a service: picks an endpoint, tries another one if that is safe, and reports each outcome. */
 import { Attempt } from './attempt.js';
 import { dispatcherFor } from './connections.js';
-import { asNewer, asOlder, isNewer } from './handlers.js';
+import { Controller, headersByName } from './handlers.js';
 
 /** @typedef {import('../../index.js').Call} Call */
 /** @typedef {import('../../index.js').Outcome} Outcome */
@@ -28,7 +28,7 @@ const KEPT_BODY_BYTES_MAX = 64 * 1024 * 1024;
 /** So much of a response is read before the program asks for it. So a call also ends if only its status is used. */
 const READ_AHEAD_BYTES = 65_536;
 /** As in the reason with which `fetch` cancels a response that the program has forgotten. */
-export const FORGOTTEN = 'garbage collected';
+const FORGOTTEN = 'garbage collected';
 
 let lastUrl = new URL('http://none'); // parsing a URL is slow, and nobody changes this one
 
@@ -37,7 +37,7 @@ export class Exchange {
   #request;
   #url;
   #handler;
-  #convert;
+  #controller = new Controller((reason) => this.#onAbort(reason));
   #dispatcher;
   #body;
   /** @type {any} the balancer and the retry budget */
@@ -57,7 +57,7 @@ export class Exchange {
   /**
    * @param {Fetch} fetch
    * @param {{origin: string, method: string, headers: Record<string, string>, body: any}} request
-   * @param {any} handler of `fetch`
+   * @param {Handler} handler of `fetch`
    * @param {import('./connections.js').Dispatcher} dispatcher of the program
    */
   constructor(fetch, request, handler, dispatcher) {
@@ -72,8 +72,7 @@ export class Exchange {
     this.#request = body === request.body ? request : { ...request, body };
     if (lastUrl.origin !== request.origin) lastUrl = new URL(request.origin);
     this.#url = lastUrl;
-    this.#handler = isNewer(handler) ? asOlder(handler) : /** @type {Handler} */ (handler);
-    this.#convert = isNewer(handler) ? asNewer : (/** @type {Handler} */ one) => one;
+    this.#handler = handler;
     this.#dispatcher = dispatcher;
     const mayKeep = !request.body || (!fetch.isStreamed && bytes <= KEPT_BODY_BYTES_MAX);
     this.#body = mayKeep ? repeatable(body) : null;
@@ -92,7 +91,7 @@ export class Exchange {
 
   /** @param {Promise<any>} found resolves to the balancer and the retry budget of the service */
   async run(found) {
-    this.#handler.onConnect((reason) => this.#onAbort(reason));
+    this.#handler.onRequestStart(this.#controller, {});
     try {
       const { balancer, retries } = (this.#service = await found);
       if (this.#isOver) return;
@@ -124,22 +123,22 @@ export class Exchange {
         if (REDIRECTS.includes(status) && this.#fetch.follows) this.#follow(headers, call, attempt);
         this.#hasResponse = true;
         if (status >= 400) this.#success = 'rejected';
-        const readOn = () => {
+        this.#controller.beginResponse(headers, () => {
           this.#isPaused = false;
           resume();
-        };
-        this.#handler.onHeaders(status, headers, readOn, text);
-        return true;
+        });
+        this.#handler.onResponseStart(this.#controller, status, headersByName(headers), text);
       },
       onData: (chunk) => {
         bytes += chunk.length;
-        this.#isPaused = this.#handler.onData(chunk) === false && bytes > READ_AHEAD_BYTES;
+        this.#handler.onResponseData(this.#controller, chunk);
+        this.#isPaused = this.#controller.paused && bytes > READ_AHEAD_BYTES;
         return !this.#isPaused;
       },
       onComplete: () => {
         call.end(this.#success);
         this.#isOver = true;
-        this.#handler.onComplete();
+        this.#handler.onResponseEnd(this.#controller, {});
       },
       onFailure: (failure, error) => {
         const outcome = failure === 'timeout' && this.#awaitsBody ? 'caller_error' : failure;
@@ -151,7 +150,7 @@ export class Exchange {
     this.#tried.push(call.endpoint.id);
     attempt.begin((origin, handler) => {
       const request = Object.assign({}, this.#request, { origin, body: this.#body?.() ?? this.#request.body });
-      dispatcherFor(this.#dispatcher, call.endpoint, this.#url).dispatch(request, this.#convert(handler));
+      dispatcherFor(this.#dispatcher, call.endpoint, this.#url).dispatch(request, handler);
     });
   }
 
@@ -214,7 +213,7 @@ export class Exchange {
     this.#fetch.error = error;
     if (this.#isOver) return;
     this.#isOver = true;
-    this.#handler.onError(error);
+    this.#handler.onResponseError(this.#controller, error);
   }
 }
 

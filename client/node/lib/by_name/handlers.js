@@ -1,28 +1,20 @@
-/**
- * `fetch` gives each request to a dispatcher, with a handler for the response. The handler's methods have other names
- * since Node 26 (undici 8). This package uses the older ones, and converts at both ends.
- */
+/** `fetch` gives each request to a dispatcher, with a handler for the response. undici defines both. */
 
 /**
  * @typedef {object} Handler
- * @property {(abort: (reason?: any) => void) => void} onConnect the request is about to be written
- * @property {(status: number, headers: any[], resume: () => void, text: string) => boolean|void} onHeaders
- *   `headers` has names and values in turn
- * @property {(chunk: Uint8Array) => boolean|void} onData false pauses the response until `resume` is called
- * @property {() => void} onComplete
- * @property {(error: any) => void} onError
+ * @property {(controller: any, context: object) => void} onRequestStart the request is about to be written
+ * @property {(controller: any, status: number, headers: Record<string, unknown>, text: string) => void} onResponseStart
+ * @property {(controller: any, chunk: Uint8Array) => void} onResponseData
+ * @property {(controller: any, trailers: object) => void} onResponseEnd
+ * @property {(controller: any, error: any) => void} onResponseError
  */
-
-/** @param {any} handler of `fetch` */
-export function isNewer(handler) {
-  return typeof handler.onConnect !== 'function';
-}
 
 /**
- * What a newer handler gets with each event. It has every member of undici's public type `DispatchController`, and not
- * only those that one version of `fetch` reads: without `aborted`, undici 8.11.2 takes its own abort for a failure.
+ * What the handler of `fetch` gets with each event, through all attempts. It has every member of undici's public type
+ * `DispatchController`, and not only those that one version of `fetch` reads: without `aborted`, undici 8.11.2 takes
+ * its own abort for a failure.
  */
-class Controller {
+export class Controller {
   aborted = false;
   paused = false;
   /** @type {unknown} */
@@ -30,9 +22,13 @@ class Controller {
   /** @type {any[]|null} */
   rawHeaders = null;
   rawTrailers = null;
-  /** @type {(reason?: any) => void} */
-  #abort = () => {};
+  #abort;
   #resume = () => {};
+
+  /** @param {(reason?: any) => void} abort */
+  constructor(abort) {
+    this.#abort = abort;
+  }
 
   /** @param {unknown} reason */
   abort(reason) {
@@ -52,11 +48,6 @@ class Controller {
     this.#resume();
   }
 
-  /** @param {(reason?: any) => void} abort */
-  beginRequest(abort) {
-    this.#abort = abort;
-  }
-
   /**
    * @param {any[]} rawHeaders
    * @param {() => void} resume
@@ -65,49 +56,6 @@ class Controller {
     this.rawHeaders = rawHeaders;
     this.#resume = resume;
   }
-}
-
-/**
- * @param {any} handler with the newer methods, each of which is optional
- * @returns {Handler}
- */
-export function asOlder(handler) {
-  const controller = new Controller();
-  return {
-    onConnect(abort) {
-      controller.beginRequest(abort);
-      handler.onRequestStart?.(controller, {});
-    },
-    onHeaders(status, rawHeaders, resume, text) {
-      controller.beginResponse(rawHeaders, resume);
-      handler.onResponseStart?.(controller, status, headersByName(rawHeaders), text);
-    },
-    onData(chunk) {
-      handler.onResponseData?.(controller, chunk);
-      return !controller.paused;
-    },
-    onComplete: () => handler.onResponseEnd?.(controller, {}),
-    onError: (error) => handler.onResponseError?.(controller, error),
-  };
-}
-
-/**
- * @param {Handler} handler
- * @returns {Record<string, (controller: any, ...values: any[]) => void>}
- */
-export function asNewer(handler) {
-  return {
-    onRequestStart: (controller) => handler.onConnect((reason) => controller.abort(reason)),
-    onResponseStart(controller, status, headers, text) {
-      const raw = Array.isArray(controller.rawHeaders) ? controller.rawHeaders : headers;
-      handler.onHeaders(status, flatHeaders(raw), () => controller.resume(), text);
-    },
-    onResponseData(controller, chunk) {
-      if (handler.onData(chunk) === false) controller.pause();
-    },
-    onResponseEnd: () => handler.onComplete(),
-    onResponseError: (_, error) => handler.onError(error),
-  };
 }
 
 /**
@@ -124,7 +72,7 @@ export function flatHeaders(headers) {
  * The values by lower-case names. A repeated header has an array of them.
  * @param {any[]} headers names and values in turn
  */
-function headersByName(headers) {
+export function headersByName(headers) {
   /** @type {Record<string, string|string[]>} */
   const found = Object.create(null);
   for (let at = 0; at < headers.length; at += 2) {
