@@ -1,4 +1,4 @@
-"""The releases, as the table in docs/upgrading.md lists them. Each must have its recordings."""
+"""The releases, as the table in docs/upgrading.md lists them. Each must have the recordings of its stored data."""
 import re
 import sys
 import unittest
@@ -9,6 +9,7 @@ PAGE = Path(__file__).resolve().parents[2] / "docs" / "upgrading.md"
 # The version of each release by its commit, the oldest first.
 VERSIONS = {commit: version for version, commit in re.findall(
     r"^\| (\d+\.\d+\.\d+)[^|]*\| ([0-9a-f]{7,8}) \|$", PAGE.read_text(encoding="utf-8"), re.MULTILINE)}
+LATEST = list(VERSIONS)[-1]
 
 
 def since(version: str = "0.1.0") -> list[str]:

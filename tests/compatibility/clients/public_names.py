@@ -11,7 +11,7 @@ PYTHON_PAGES = ("python", "overview", "caching", "load-balancing")
 
 
 def python(client):
-    """All names that a program can reach. The lists of releases up to 0.4.0 have the internal ones too."""
+    """All names that a program can reach."""
     return run([sys.executable, "-B", HERE / "names" / "of_python.py"], PYTHONPATH=client / "python").splitlines()
 
 
@@ -30,7 +30,7 @@ def documented_python(client):
 
 
 def node(client):
-    """All names that exist at run time. The lists of releases up to 0.4.0 have the internal ones too."""
+    """All names that exist at run time."""
     return run(["node", HERE / "names" / "of_node.mjs", client / "node" / "index.js"]).splitlines()
 
 
@@ -54,7 +54,7 @@ def go(client):
 
 
 def go_grpc(client):
-    """Reads a copy without go.mod's requirements, which need the network and a later Go."""
+    """Reads a copy without go.mod's requirements, which need the network."""
     with tempfile.TemporaryDirectory() as folder:
         for source in (client / "go" / "mustergrpc").glob("*.go"):
             shutil.copy(source, folder)
@@ -112,5 +112,5 @@ def cpp_uses(names):
 
 
 LISTERS = {"python": python, "node": node, "typescript": typescript, "go": go, "go_grpc": go_grpc, "c": c}
-# A new release promises only what it documents or exports as its API.
+# A release promises only what it documents or exports as its API.
 RECORDED = {**LISTERS, "python": documented_python, "node": declared_node, "cpp": cpp}

@@ -10,12 +10,12 @@ import tempfile
 from pathlib import Path
 
 import public_names
-import releases
-from releases import CACHED_HOST, CACHED_NODES, CACHED_PORTS, GO_ENVIRONMENT, HERE, ReleaseAgent, run
+from releases import CACHED_HOST, CACHED_NODES, CACHED_PORTS, GO_ENVIRONMENT, HERE, run
 
 # isort: split
 import cluster
 import musterd
+from agent import Agent
 
 EXAMPLES = ("python/examples/agent.py", "node/examples/agent.mjs", "go/examples/agent/*.go", "go/example_test.go",
             "cpp/examples/cached_orders.hpp", "cpp/examples/orders.py", "cpp/tests/c/c_test.c")
@@ -32,16 +32,10 @@ def write(path, content):
 
 def record_examples(client, target):
     found = {str(file.relative_to(client)): file.read_bytes() for one in EXAMPLES for file in sorted(client.glob(one))}
-    docs = client.parent / "docs"
-    for page in (client / "cpp" / "README.md", docs / "client-cpp.md", docs / "clients" / "cpp.md"):
-        text = page.read_text(encoding="utf-8") if page.exists() else ""
-        for block in re.findall(r"^```cpp\n(.*?)^```$", text, re.MULTILINE | re.DOTALL)[:1]:
-            found["cpp/shop.cpp"] = block.encode()
+    page = (client.parent / "docs" / "clients" / "cpp.md").read_text(encoding="utf-8")
+    found["cpp/shop.cpp"] = re.findall(r"^```cpp\n(.*?)^```$", page, re.MULTILINE | re.DOTALL)[0].encode()
     for path, content in found.items():
-        if releases.stored(path, releases.digest(content)) is None:
-            write(target / path, content)
-    lines = [f"{releases.digest(content)}  {path}\n" for path, content in found.items()]
-    write(target / "examples.sha256", "".join(lines).encode())
+        write(target / "examples" / path, content)
 
 
 def record_names(client, target):
@@ -57,9 +51,9 @@ class Node(cluster.Node):
         self.listen = f"{CACHED_HOST}:{port}"
 
 
-def record_cache(release, command, cache):
+def record_cache(command, cache):
     """Lets one client write its files. Returns the instances that it lists."""
-    with ReleaseAgent(release, command, CACHED_NODES[:1], cache=str(cache)) as agent:
+    with Agent(command, CACHED_NODES[:1], cache=str(cache)) as agent:
         instances = agent.ask("find", service=SERVICE)["instances"]
 
         def written():
@@ -70,7 +64,7 @@ def record_cache(release, command, cache):
     return instances
 
 
-def record_caches(release, client, build, target):
+def record_caches(client, build, target):
     os.environ["MUSTERD"] = str(build / "bin" / "musterd")
     nodes = cluster.Cluster(0)
     nodes.nodes = [Node(port) for port in CACHED_PORTS]
@@ -84,8 +78,7 @@ def record_caches(release, client, build, target):
         def replicated():
             assert nodes[1].ids(SERVICE) == list(INSTANCES), "the second node lists all instances"
         musterd.eventually(30, replicated)
-        lists = [record_cache(release, command, target / "cache" / language)
-                 for language, command in commands.items() if (client / language).exists()]
+        lists = [record_cache(command, target / "cache" / language) for language, command in commands.items()]
     assert len(lists[0]) == len(INSTANCES) and all(one == lists[0] for one in lists), lists
     listed = json.dumps({"service": SERVICE, "instances": lists[0]}, ensure_ascii=False)
     write(target / "cache" / "listed.json", f"{listed}\n".encode())
@@ -103,7 +96,7 @@ def main():
         parser.error(f"{target} exists; a release is recorded only once")
     try:
         record_names(client, target)
-        record_caches(release, client, given.build.resolve(), target)
+        record_caches(client, given.build.resolve(), target)
         record_examples(client, target)
     except BaseException:
         shutil.rmtree(target, ignore_errors=True)

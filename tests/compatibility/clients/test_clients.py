@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Goal: programs that were written for the clients of a release work with today's clients, and their cache files open.
+"""Goal: programs for the latest release work with today's clients, and the cache files of every release open.
 Method: runs the recorded examples against today's daemon, opens the recorded files, and looks for the names."""
 import json
 import os
@@ -12,9 +12,10 @@ from pathlib import Path
 
 import public_names
 import releases
-from releases import CACHED_NODES, CLIENT, GO_ENVIRONMENT, HERE, RELEASES, ReleaseAgent, run
+from releases import CACHED_NODES, CLIENT, GO_ENVIRONMENT, HERE, run
 
 # isort: split
+import breaks
 import cluster
 import languages
 import musterd
@@ -24,39 +25,32 @@ from agent import Agent
 WAIT_SECONDS = 30
 LONG_MS = 600_000
 IDS = ["a", "b", "c"]
-# The only edit of an example. Since a966ca7, Random is a constant, and Go cannot have a function of the same name.
-EDITS = {("c67efda", "go/examples/agent/verbs.go"): (b"muster.Random()", b"muster.Use(muster.Random)")}
+RECORDED = HERE / release_table.LATEST
 
 
-def lines(path):
-    return [line for line in path.read_text(encoding="utf-8").splitlines() if not line.startswith("#")]
+def recorded_names(language):
+    return (RECORDED / "names" / f"{language}.txt").read_text(encoding="utf-8").splitlines()
 
 
 class Case(unittest.TestCase):
     maxDiff = None
 
     def setUp(self):
-        self.assertCountEqual(RELEASES, release_table.since())
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="muster-test-")))
 
     def soon_equal(self, read, wanted):
         musterd.eventually(WAIT_SECONDS, lambda: self.assertEqual(read(), wanted))
 
-    def unpack(self, release):
-        """Puts the examples of a release into a folder, where they find today's libraries in place of their own."""
-        folder = self.folder / release
-        for path, content in releases.examples(release).items():
-            if (release, path) in EDITS:
-                self.assertEqual(content.count(EDITS[release, path][0]), 1)
-                content = content.replace(*EDITS[release, path])
-            # Go's examples for the documentation need a node on a fixed port. As a package, they are compiled only.
-            file = folder / path.replace("go/example_test.go", "go/documented/examples.go")
-            file.parent.mkdir(parents=True, exist_ok=True)
-            file.write_bytes(content)
+    def unpack(self):
+        """Puts the examples into a folder, where they find today's libraries in place of their own."""
+        folder = shutil.copytree(RECORDED / "examples", self.folder / "examples")
+        # Go's examples for the documentation need a node on a fixed port. As a package, they are compiled only.
+        (folder / "go" / "documented").mkdir()
+        (folder / "go" / "example_test.go").rename(folder / "go" / "documented" / "examples.go")
         for path in ("python/muster", "node/index.js"):
             (folder / path).symlink_to(CLIENT / path)
         (folder / "go" / "go.mod").write_text(
-            "module example\ngo 1.19\nrequire muster.internal/muster v0.0.0\n"
+            "module example\ngo 1.27\nrequire muster.internal/muster v0.0.0\n"
             f"replace muster.internal/muster => {json.dumps(str(CLIENT / 'go'))}\n", encoding="utf-8")
         return folder
 
@@ -76,7 +70,7 @@ class Agents(Case):
         self.check(build)
 
     def check(self, command_in):
-        commands = {release: command_in(self.unpack(release)) for release in RELEASES}
+        command = command_in(self.unpack())
         nodes = self.enterContext(cluster.Cluster(2))
         urls = sorted(f"http://{node.address}" for node in nodes)
         for name in IDS:
@@ -84,21 +78,17 @@ class Agents(Case):
         self.soon_equal(lambda: nodes[1].ids("orders"), IDS)
         # The time limits are long, so that a busy machine causes no warning.
         limits = {f"{name}_timeout_ms": 30_000 for name in ("connect", "request", "ready", "stop")}
-        agents = {release: [self.enterContext(ReleaseAgent(release, command, urls[:1], preserve_ms=time, **limits))
-                            for time in (LONG_MS, 1)] for release, command in commands.items()}
-        for release, (patient, hasty) in agents.items():
-            with self.subTest(release):
-                self.check_registering(patient, nodes[0], release)
-                self.check_finding(patient, urls)
-                self.assertEqual((hasty.ids("orders"), patient.log, hasty.log), (IDS, [], []))
+        patient, hasty = (self.enterContext(Agent(command, urls[:1], preserve_ms=time, **limits))
+                          for time in (LONG_MS, 1))
+        self.check_registering(patient, nodes[0])
+        self.check_finding(patient, urls)
+        self.assertEqual((hasty.ids("orders"), patient.log, hasty.log), (IDS, [], []))
         nodes.together(cluster.Node.crash)
         nodes.together(lambda node: node.restart(wipe=True))
-        for release, (patient, hasty) in agents.items():
-            with self.subTest(release):
-                self.check_preserving(patient, hasty)
+        self.check_preserving(patient, hasty)
 
-    def check_registering(self, agent, node, name):
-        path, names = f"/v1/services/shop/instances/{name}", {"service": "shop", "instance": name}
+    def check_registering(self, agent, node):
+        path, names = "/v1/services/shop/instances/s", {"service": "shop", "instance": "s"}
         self.assertEqual(agent.ask("register", port=8080, address="127.0.0.1", **names)["state"], "registered")
         agent.ask("status", status="UP", **names)
         self.soon_equal(lambda: node.get(path).json()["status"], "UP")
@@ -107,16 +97,16 @@ class Agents(Case):
 
     def check_finding(self, agent, urls):
         found = agent.ask("find", service="orders")
-        self.assertEqual((found["source"], found.get(agent.preserved), agent.ids("orders")), ("registry", [], IDS))
+        self.assertEqual((found["source"], found.get("preserved"), agent.ids("orders")), ("registry", [], IDS))
         self.assertEqual(set(agent.ask("pick", service="orders", count=30)["picks"]), set(IDS))
         self.assertEqual(set(agent.ask("pick", service="orders", policy="random", count=200)["picks"]), set(IDS))
         self.assertEqual(agent.ask("report", service="orders", instance="a", success=True)["ejected"], [])
-        self.soon_equal(lambda: agent.ask("nodes").get(agent.discovered), urls)
+        self.soon_equal(lambda: agent.ask("nodes").get("discovered"), urls)
         self.assertIn(agent.ask("nodes")["current"], urls)
 
     def check_preserving(self, patient, hasty):
         """The nodes have lost all instances. Without their setting, both agents would preserve them for ten minutes."""
-        self.soon_equal(lambda: patient.ask("find", service="orders").get(patient.preserved), IDS)
+        self.soon_equal(lambda: patient.ask("find", service="orders").get("preserved"), IDS)
         self.soon_equal(lambda: hasty.ids("orders"), [])
         self.assertEqual(patient.ids("orders"), IDS)
         patient.ask("exit")
@@ -131,34 +121,28 @@ class CppAndC(Case):
         environment = languages.cpp_library(self.folder / "installed")
         # Python itself has no sanitizers. With ASan, the library needs its runtime from the start.
         preload = languages.PRELOAD_SANITIZERS if "address" in environment["CFLAGS"] else ""
-        lists = sorted(HERE.glob("*/names/cpp.txt"))
-        names = sorted({name for file in lists for name in lines(file)})
-        compiled = set()
-        for release in (file.parts[-3] for file in lists):
-            folder = self.unpack(release) / "cpp"
-            # The example gets the URL of this test's node.
-            source = (folder / "shop.cpp").read_text(encoding="utf-8").replace("http://127.0.0.1:8761", url)
-            self.assertIn(url, source)
-            # The headers take most of the time. So the rest shares its source, and is left out if it is not new.
-            if (cached := (folder / "examples" / "cached_orders.hpp").read_bytes()) not in compiled:
-                compiled.add(cached)
-                source += '#include "examples/cached_orders.hpp"\n' + "".join(public_names.cpp_uses(names))
-            (folder / "all.cpp").write_text(source, encoding="utf-8")
-            for command, wanted in (
-                ("g++ -std=c++20 $CXXFLAGS all.cpp $(pkg-config --cflags --libs muster) && ./a.out",
-                 "127.0.0.1:9001\n"),
-                (f"gcc $CFLAGS tests/c/c_test.c $(pkg-config --cflags --libs muster-c) && ./a.out {url}", ""),
-                (f"ASAN_OPTIONS=detect_leaks=0 {preload} {shlex.quote(sys.executable)} examples/orders.py {url}",
-                 "127.0.0.1 9001\n"),
-            ):
-                self.assertEqual(run(["sh", "-c", command], folder, **environment), wanted)
+        names = [name for name in recorded_names("cpp") if f"cpp: {name}" not in breaks.listed("names")]
+        folder = self.unpack() / "cpp"
+        # The example gets the URL of this test's node.
+        source = (folder / "shop.cpp").read_text(encoding="utf-8").replace("http://127.0.0.1:8761", url)
+        self.assertIn(url, source)
+        # The headers take most of the time, so the rest shares its source.
+        source += '#include "examples/cached_orders.hpp"\n' + "".join(public_names.cpp_uses(names))
+        (folder / "all.cpp").write_text(source, encoding="utf-8")
+        for command, wanted in (
+            ("g++ -std=c++20 $CXXFLAGS all.cpp $(pkg-config --cflags --libs muster) && ./a.out", "127.0.0.1:9001\n"),
+            (f"gcc $CFLAGS tests/c/c_test.c $(pkg-config --cflags --libs muster-c) && ./a.out {url}", ""),
+            (f"ASAN_OPTIONS=detect_leaks=0 {preload} {shlex.quote(sys.executable)} examples/orders.py {url}",
+             "127.0.0.1 9001\n"),
+        ):
+            self.assertEqual(run(["sh", "-c", command], folder, **environment), wanted)
 
 
 class CacheFiles(Case):
     def test_each_client_opens_the_files_of_all_clients_without_a_registry(self):
         for port in releases.CACHED_PORTS:
             self.enterContext(releases.unreachable_node(port))
-        written = [HERE / release / "cache" / language for release in RELEASES
+        written = [HERE / release / "cache" / language for release in release_table.since()
                    for language in ("cpp", "go", "node", "python") if (release, language) != ("c67efda", "cpp")]
         for language in languages.present():
             command = languages.command(language, self.folder)
@@ -180,16 +164,11 @@ class CacheFiles(Case):
 
 
 class Names(Case):
-    def test_no_name_is_gone_except_the_known_ones(self):
-        today = {language: set(lister(CLIENT)) for language, lister in public_names.LISTERS.items()}
-        self.assertCountEqual([file.stem for file in (HERE / release_table.since()[-1] / "names").iterdir()],
-                              public_names.RECORDED)
-        for release in RELEASES:
-            files = [file for file in (HERE / release / "names").iterdir() if file.stem != "cpp"]
-            gone = [f"{file.stem}: {name}" for file in files for name in lines(file) if name not in today[file.stem]]
-            known = HERE / release / "withdrawn.txt"
-            with self.subTest(release):
-                self.assertCountEqual(gone, lines(known) if known.exists() else [])
+    def test_no_name_is_gone_except_by_a_break(self):
+        self.assertCountEqual([file.stem for file in HERE.glob("*/names/*.txt")], public_names.RECORDED)
+        gone = [f"{language}: {name}" for language, lister in public_names.LISTERS.items()
+                for name in set(recorded_names(language)) - set(lister(CLIENT))]
+        self.assertCountEqual(gone, [name for name in breaks.listed("names") if not name.startswith("cpp: ")])
 
 
 if __name__ == "__main__":

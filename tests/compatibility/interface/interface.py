@@ -1,4 +1,4 @@
-"""Finds out what the program in MUSTERD offers, and reads what the releases offered.
+"""Finds out what the program in MUSTERD offers, and reads what the latest release offered.
 
 A fact is a pair of a place and a property, such as ("muster_ready", "gauge")."""
 import collections
@@ -18,6 +18,7 @@ import cluster
 import discovery_facts
 import musterd
 import nacos_port
+import release_table
 from apply_facts import apply_facts
 from command_facts import command_facts
 from consul_facts import consul_facts
@@ -30,6 +31,7 @@ from openapi_facts import openapi_facts
 from source_facts import chart_facts, starter_facts
 
 RELEASES = HERE / "releases"
+RECORDED = RELEASES / release_table.LATEST
 FREE_LABELS = ("service", "version", "build")  # their values are no part of the interface
 
 
@@ -37,6 +39,10 @@ def run(*arguments, variables=None):
     environment = {name: value for name, value in os.environ.items() if not name.startswith("MUSTER_")}
     return subprocess.run([musterd.binary(), *arguments], env={**environment, **(variables or {})}, capture_output=True,
                           text=True, timeout=musterd.START_SECONDS, check=False)
+
+
+def variable_of(key):
+    return "MUSTER_" + key.replace(".", "_").upper()
 
 
 def variable_text(value):
@@ -97,6 +103,9 @@ def write_facts(path, facts):
     path.write_text("".join(f"{place}: {' '.join(values)}\n" for place, values in places.items()), encoding="utf-8")
 
 
-def read_facts(path):
-    lines = [line for line in path.read_text(encoding="utf-8").splitlines() if line and not line.startswith("#")]
+def facts_in(lines):
     return {(place, value) for place, _, values in (line.partition(": ") for line in lines) for value in values.split()}
+
+
+def read_facts(path):
+    return facts_in(path.read_text(encoding="utf-8").splitlines())

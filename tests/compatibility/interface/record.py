@@ -14,8 +14,7 @@ import interface
 def settings():
     """The output of --check-config when each setting comes from its variable. It is also a valid settings file."""
     defaults = re.findall(r"^([\w.]+) = (.*?)  # default", interface.run("--check-config").stdout, re.MULTILINE)
-    variables = {"MUSTER_" + key.replace(".", "_").upper(): interface.variable_text(json.loads(value))
-                 for key, value in defaults}
+    variables = {interface.variable_of(key): interface.variable_text(json.loads(value)) for key, value in defaults}
     checked = interface.run("--check-config", variables=variables)
     if checked.returncode or not defaults:
         sys.exit(f"--check-config failed: {checked.stderr}")

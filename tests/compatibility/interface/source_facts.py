@@ -33,9 +33,8 @@ def starter_facts(checkout):
     """The names that a program's build and settings have. The starter's unit tests check what the properties do."""
     starter = checkout / "client" / "spring"
     pom, sources = ElementTree.parse(starter / "pom.xml"), texts(starter, "src/main/**/*.java")
-    # Up to 0.6.0, the starter was the only artefact, and the pom had no modules.
     modules = [ElementTree.parse(starter / one.text / "pom.xml") for one in pom.findall("{*}modules/{*}module")]
-    facts = {("artifact", f"{pom.findtext('{*}groupId')}:{one.findtext('{*}artifactId')}") for one in modules or [pom]}
+    facts = {("artifact", f"{pom.findtext('{*}groupId')}:{one.findtext('{*}artifactId')}") for one in modules}
     facts.update(("auto-configuration", name) for name in texts(starter, "src/main/**/*.imports").split())
     facts.update(("property", name) for name in re.findall(r'"((?:muster|eureka|spring)\.[a-z.-]+)"', sources))
     facts.update(("condition", name) for name in re.findall(r"@ConditionalOn\w*DiscoveryEnabled", sources))

@@ -1,23 +1,25 @@
 #!/usr/bin/env python3
-"""Goal: the daemon offers every flag, setting, route, field and metric of every release, and the command, the chart and
-the Spring starter all their names.
-Method: compares them with what record.py has recorded. exceptions.txt lists what is gone on purpose."""
+"""Goal: the daemon offers every flag, setting, route, field and metric of the latest release, and the command, the
+chart and the Spring starter all their names.
+Method: compares them with what record.py has recorded. ../breaks.toml lists what is gone on purpose."""
 import copy
 import json
 import re
+import tempfile
 import unittest
+from pathlib import Path
 
-import interface
+import interface  # extends the path
+
+# isort: split
+import breaks
 import musterd
-import release_table
 
-RELEASES = sorted(interface.RELEASES.iterdir())
-EXCEPTIONS = interface.read_facts(interface.HERE / "exceptions.txt")
+BREAKS = interface.facts_in(breaks.listed("interface"))
 
 
 def lost_facts(offered):
-    return set().union(*(interface.read_facts(path) - facts
-                         for name, facts in offered.items() for path in interface.RELEASES.glob(f"*/{name}")))
+    return set().union(*(interface.read_facts(interface.RECORDED / name) - facts for name, facts in offered.items()))
 
 
 class Facts(unittest.TestCase):
@@ -28,15 +30,13 @@ class Facts(unittest.TestCase):
         cls.openapi, cls.metrics = interface.served_documents()
         cls.offered = interface.offered_facts(cls.openapi, cls.metrics)
 
-    def test_nothing_is_lost_except_the_exceptions(self):
-        self.assertCountEqual([release.name for release in RELEASES], release_table.since())
-        self.assertEqual({path.name for path in (interface.RELEASES / release_table.since()[-1]).glob("*.txt")},
-                         set(self.offered))
-        self.assertEqual({path.name for path in interface.RELEASES.glob("*/*.txt")}, set(self.offered))
-        self.assertEqual(sorted(lost_facts(self.offered) - EXCEPTIONS), [])
+    def test_nothing_is_lost_except_by_a_break(self):
+        self.assertEqual(list(interface.RELEASES.iterdir()), [interface.RECORDED])
+        self.assertEqual({path.name for path in interface.RECORDED.glob("*.txt")}, set(self.offered))
+        self.assertEqual(sorted(lost_facts(self.offered) - BREAKS), [])
 
-    def test_every_exception_still_applies(self):
-        self.assertEqual(sorted(EXCEPTIONS - lost_facts(self.offered)), [])
+    def test_all_that_a_break_lists_is_lost(self):
+        self.assertEqual(sorted(BREAKS - lost_facts(self.offered)), [])
 
     def lost_with(self, name, facts):
         return lost_facts({name: facts}) - lost_facts({name: self.offered[name]})
@@ -51,7 +51,7 @@ class Facts(unittest.TestCase):
         def listing(document):
             return document["paths"]["/v1/services/{service}"]["get"]
         get = "GET /v1/services/{service}"
-        breaks = {
+        changes = {
             ("GET /v1/diff", "200"): lambda d: d["paths"].pop("/v1/diff"),
             (f"{get} query status", "array"): lambda d: listing(d)["parameters"].pop(1),
             (get, "404=Problem404"): lambda d: listing(d)["responses"].pop("404"),
@@ -63,16 +63,16 @@ class Facts(unittest.TestCase):
             ("request Status", "=UP"): lambda d: schema(d, "Status")["enum"].remove("UP"),
             ("request Registration", "needs="): lambda d: schema(d, "Registration").update(required=["zone"]),
         }
-        for fact, change in breaks.items():
+        for fact, change in changes.items():
             with self.subTest(fact=fact):
                 document = copy.deepcopy(self.openapi)
                 change(document)
                 self.assertIn(fact, self.lost_with("openapi.txt", interface.openapi_facts(document)))
 
     def test_a_break_of_the_metrics_is_noticed(self):
-        for old, new, fact in (("muster_held_instances", "muster_kept_instances", ("muster_held_instances", "gauge")),
+        for old, new, fact in (("muster_tombstones", "muster_gravestones", ("muster_tombstones", "gauge")),
                                ("muster_ready gauge", "muster_ready counter", ("muster_ready", "gauge")),
-                               ('face="v1"', 'face="native"', ("muster_http_requests_total", "face=v1"))):
+                               ('api="v1"', 'api="native"', ("muster_http_requests_total", "api=v1"))):
             changed = interface.metric_facts(self.metrics.replace(old, new))
             self.assertEqual(self.lost_with("metrics.txt", changed), {fact})
 
@@ -92,15 +92,23 @@ class Settings(unittest.TestCase):
         self.assertEqual({source: value for value, source in taken}, values_by_source)
 
     def test_every_setting_works_in_the_file_and_as_a_variable(self):
-        for release in RELEASES:
-            with self.subTest(release=release.name):
-                path = release / "settings.toml"
-                settings = re.findall(r" = (.*?)  # environment (\w+)\n", path.read_text(encoding="utf-8"))
-                self.assertGreater(len(settings), 50)
-                self.check({f"file {path}:{line}": value for line, (value, _) in enumerate(settings, 1)},
-                           "--config", path)
-                self.check({f"environment {name}": value for value, name in settings},
-                           variables={name: interface.variable_text(json.loads(value)) for value, name in settings})
+        recorded = (interface.RECORDED / "settings.toml").read_text(encoding="utf-8").splitlines(keepends=True)
+        kept = "".join(line for line in recorded if line.partition(" = ")[0] not in breaks.listed("settings"))
+        path = Path(self.enterContext(tempfile.TemporaryDirectory()), "settings.toml")
+        path.write_text(kept, encoding="utf-8")
+        settings = re.findall(r" = (.*?)  # environment (\w+)\n", kept)
+        self.assertGreater(len(settings), 50)
+        self.check({f"file {path}:{line}": value for line, (value, _) in enumerate(settings, 1)}, "--config", path)
+        self.check({f"environment {name}": value for value, name in settings},
+                   variables={name: interface.variable_text(json.loads(value)) for value, name in settings})
+
+    def test_a_setting_that_a_break_lists_is_refused(self):
+        for key in breaks.listed("settings"):
+            name = interface.variable_of(key)
+            self.assertIn(name, (interface.RECORDED / "settings.toml").read_text(encoding="utf-8"))
+            checked = interface.run("--check-config", variables={name: "1"})
+            self.assertEqual(checked.returncode, 1)
+            self.assertRegex(checked.stderr, f"(?i)unknown.*{name}|{name}.*unknown")
 
     def test_a_setting_that_is_refused_or_ignored_is_noticed(self):
         for name in ("MUSTER_LIMITS_LOST", "MUSTER_NODES"):

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+import breaks
 from recorder import Ending, Record
 from release import Unusable
 from suites import Result, Suite
@@ -55,16 +56,17 @@ def records_of(result: Result) -> list[Record]:
 
 
 class Differences:
-    def __init__(self, path: Path) -> None:
-        self.path = path
+    def __init__(self, path: Path, with_breaks: bool) -> None:
         try:
-            self.entries = [entry for kind, tables in tomllib.loads(path.read_text(encoding="utf-8")).items()
-                            for table in tables for entry in entries_of(Kind(kind), table)]
+            lists = list(tomllib.loads(path.read_text(encoding="utf-8")).items())
+            lists += [(kind, breaks.listed(kind)) for kind in Kind if with_breaks]
+            self.entries = [entry for kind, tables in lists for table in tables
+                            for entry in entries_of(Kind(kind), table)]
         except FileNotFoundError as error:
             raise Unusable(f"There is no list {path}. Copy that of the release before, without its entries of "
                            f"{Kind.DIFFERS}.") from error
         except (ValueError, re.error) as error:
-            raise Unusable(f"{path}: {error}") from error
+            raise Unusable(f"{path} or breaks.toml: {error}") from error
 
     def _of(self, suite: Suite, kind: Kind) -> dict[str, Entry]:
         return {entry.case: entry for entry in self.entries if (entry.suite, entry.kind) == (suite.name, kind)}
@@ -79,7 +81,7 @@ class Differences:
 
     def unknown_suites(self, suites: list[Suite]) -> dict[str, str]:
         unknown = {entry.suite for entry in self.entries} - {suite.name for suite in suites}
-        return {name: f"{self.path.name} names it, but the release has no such suite." for name in sorted(unknown)}
+        return {name: "An entry names it, but the release has no such suite." for name in sorted(unknown)}
 
     def judge(self, result: Result) -> Verdict:
         cases: dict[str, list[Record]] = {case: [] for case in self.left_out(result.suite)}
@@ -100,12 +102,12 @@ class Differences:
     def _problem(self, records: list[Record], entry: Entry | None) -> str | None:
         """Why the records of one case fail the run, if they do."""
         if not records:
-            return f"{self.path.name} names it, but no such case has run."
+            return "An entry names it, but no such case has run."
         bad = [record for record in records if record.ending not in (Ending.PASSED, Ending.LEFT_OUT)]
         if entry and not bad:
-            return f"It does not fail, so remove its entry from {self.path.name}."
+            return "It does not fail, so remove its entry."
         unexpected = [f"{record.ending}: {record.text}" for record in bad
                       if not (entry and record.ending == Ending.FAILED and entry.fails_with.search(record.text))]
         if entry and unexpected:
-            unexpected.append(f"{self.path.name} allows only a failure that matches {entry.fails_with.pattern}")
+            unexpected.append(f"Its entry allows only a failure that matches {entry.fails_with.pattern}")
         return "\n".join(unexpected) or None

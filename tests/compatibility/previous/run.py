@@ -9,6 +9,8 @@ import signal
 import sys
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1]))
+
 import suites
 from differences import Differences, Verdict
 from release import HERE, ROOT, Release, Today, Unusable, find_commit
@@ -22,7 +24,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("build", type=Path, help="a build folder with the target functional")
     parser.add_argument("pattern", type=re.compile, nargs="?", default="",
                         help="runs only the suites whose names match")
-    parser.add_argument("--release", metavar="COMMIT", help="instead of the latest recorded release")
+    parser.add_argument("--release", metavar="COMMIT", help="instead of the latest release and its breaks")
     parser.add_argument("--differences", type=Path, metavar="FILE", help="instead of differences/COMMIT.toml")
     scope = parser.add_mutually_exclusive_group()
     scope.add_argument("--all", action="store_true", help="also the suites that run alone, or are listed as costly")
@@ -74,7 +76,7 @@ def is_chosen(suite: suites.Suite, differences: Differences, options: argparse.N
 
 def check(options: argparse.Namespace, total: Verdict) -> None:
     commit, today = find_commit(options.release), Today(options.build)
-    differences = Differences(options.differences or HERE / "differences" / f"{commit}.toml")
+    differences = Differences(options.differences or HERE / "differences" / f"{commit}.toml", not options.release)
     release = Release(commit, FOLDER / commit, today)
     FOLDER.mkdir(parents=True, exist_ok=True)
     with (FOLDER / f"{commit}.lock").open("wb") as lock:

@@ -96,11 +96,13 @@ class Runs(unittest.TestCase):
                    "build/release/CMakeCache.txt": f"CMAKE_HOME_DIRECTORY:INTERNAL={cls.root}\n"
                                                    "CMAKE_PROJECT_VERSION:STATIC=0.2.0\n"})
         shutil.copytree(HERE, cls.root / "tests/compatibility/previous")
+        shutil.copy(HERE.parent / "breaks.py", cls.root / "tests/compatibility")
         cls.write({"tests/support/isolated": '#!/bin/sh\nexec "$@"\n'})  # these suites use no network
         (cls.root / "tests/support/isolated").chmod(0o755)
 
-    def expect(self, words, listed, passed, failed, *texts):
-        self.write({f"tests/compatibility/previous/differences/{self.latest}.toml": listed})
+    def expect(self, words, listed, passed, failed, *texts, breaks=""):
+        self.write({f"tests/compatibility/previous/differences/{self.latest}.toml": listed,
+                    "tests/compatibility/breaks.toml": breaks})
         done = subprocess.run([sys.executable, "-B", "tests/compatibility/previous/run.py", "build/release",
                                *words.split()], cwd=self.root, capture_output=True, text=True, check=False)
         self.assertEqual((done.stdout.splitlines()[-1:], done.returncode),
@@ -116,6 +118,9 @@ class Runs(unittest.TestCase):
 
     def test_a_listed_difference_passes(self):
         self.expect("mixed|script", CHANGED + entry("differs", "script", fails_with="one request"), 3, 0, "Because.")
+
+    def test_an_entry_of_a_break_counts_too(self):
+        self.expect("mixed", "", 2, 0, "Because.", breaks=CHANGED.replace("[[differs]]", "[[a-step.differs]]"))
 
     def test_a_listed_case_must_not_fail_in_another_way(self):
         self.expect("mixed", CHANGED.replace("[12]", "1"), 1, 1, "change 2", "allows only")

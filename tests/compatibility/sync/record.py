@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Records in releases/NAME what the muster-sync of a release offers, and what it writes to real servers.
 
     MUSTERD=path/to/musterd SYNC_PROGRAM=path/to/muster-sync tests/compatibility/sync/record.py NAME
@@ -55,6 +55,7 @@ def main():
             registries.doCleanups()
     imported.record(folder / "imported")
     reserves.record(folder / "reserves")
+    reserves.record(folder / "reserves_below_two", *reserves.BELOW_TWO)
 
 
 if __name__ == "__main__":

@@ -10,6 +10,7 @@ from consul_calls import Consul, consul_port
 from harness import Muster
 
 LEASE_S = 300  # of the copies, which nobody renews while a test uses them
+BELOW_TWO = ("--reserve-below", "2")  # since 0.7.0
 LASTING = {"duration_s": imported.DAY_S}
 
 
@@ -25,7 +26,7 @@ class Regions(imported.Sources):
         self.wait(lambda: self.assertEqual(own_instance(node, service)["status"], "UP"))
         target.response = None
 
-    def import_reserves(self) -> Muster:
+    def import_reserves(self, *options: str) -> Muster:
         """Returns a node with the copies of an original that works, one that warns and one that fails open."""
         region, node = self.start_node(), self.start_node()
         region.register("works", "192.0.2.1:80", lease=LASTING)
@@ -37,7 +38,8 @@ class Regions(imported.Sources):
             "address": "192.0.2.2", "port": 82, "lease": LASTING,
             "metadata": {"muster-origin": "west", "muster-reserve": "last"}})
         self.wait(lambda: self.assertTrue(own_instance(region, "fails").get("fails_open")))
-        self.new_import(node, f"muster://127.0.0.1:{region.port}", "--reserve", link="east", lease_s=LEASE_S).start()
+        self.new_import(node, f"muster://127.0.0.1:{region.port}", "--reserve", *options, link="east",
+                        lease_s=LEASE_S).start()
         return node
 
 
@@ -51,12 +53,12 @@ def marks(node: Muster) -> dict[str, dict[str, str]]:
             for key, one in imported.copies(node).items()}
 
 
-def record(folder: Path) -> None:
+def record(folder: Path, *options: str) -> None:
     folder.mkdir()
     regions = Regions()
     try:
         regions.setUp()
-        node = regions.import_reserves()
+        node = regions.import_reserves(*options)
         imported.write_lines(folder / "marks.json", marks(node))
         imported.save(node, folder / "copies.snapshot.gz")
     finally:

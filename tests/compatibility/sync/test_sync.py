@@ -1,5 +1,5 @@
-#!/usr/bin/python3
-"""Goal: muster-sync has the options and metrics of each release, and adopts the copies that it left, one by one.
+#!/usr/bin/env python3
+"""Goal: muster-sync has the latest release's options and metrics, and adopts the copies of each release one by one.
 Method: fills real servers with what they held when the release ran, and starts today's muster-sync with the same
 arguments. A session of the test owns the copies in ZooKeeper, and then ends, as that of the stopped release would.
 A caller with a cache follows them. For the imports from Kubernetes and from another cluster, the nodes start on
@@ -15,6 +15,7 @@ import since_0_3
 from scenario import RELEASES, is_copy
 
 # isort: split
+import breaks
 import interface
 import musterd
 import release_table
@@ -40,8 +41,9 @@ class Upgrade(scenario.Registries):
             with self.subTest(folder.name):
                 held = json.loads((folder / "held.json").read_text(encoding="ascii"))
                 syncs = self.check_adoption(held)
-                offered = scenario.facts(syncs["endpoints"])
-                self.assertEqual(sorted(interface.read_facts(folder / "interface.txt") - offered), [])
+                if folder.name == release_table.LATEST:
+                    lost = interface.read_facts(folder / "interface.txt") - scenario.facts(syncs["endpoints"])
+                    self.assertEqual(lost, interface.facts_in(breaks.listed("sync")))
                 self.check_new_copies_share_the_leases(held)
                 self.check_copies_end_with_their_originals(held)
 
@@ -146,8 +148,7 @@ class Imports:
         self.assertEqual({event["cause"] for event in imported.changes(node)[restored:]}, {"changed"})
 
 
-@release_table.for_releases(release_table.since("0.6.0"))
-class MarksOfCopies:
+class RecordedMarks:
     """The nodes act on the metadata that the release's muster-sync has written, also while no muster-sync runs."""
 
     maxDiff = None
@@ -165,6 +166,22 @@ class MarksOfCopies:
         self.regions.wait(lambda: self.assertEqual(
             [one["status"] for one in node.instances(service) if is_copy(one["id"])], [status]))
 
+
+@release_table.for_releases(release_table.since("0.7.0"))
+class MinimumOfOwnInstances(RecordedMarks):
+    def test_muster_sync_still_writes_it(self):
+        recorded = json.loads((self.recorded / "reserves_below_two" / "marks.json").read_text(encoding="ascii"))
+        self.assertEqual(reserves.marks(self.regions.import_reserves(*reserves.BELOW_TWO)), recorded)
+
+    def test_a_reserve_gives_way_only_to_the_second_own_instance(self):
+        node = self.start("reserves_below_two/copies")
+        for address, status in (("192.0.2.8:9", "UP"), ("192.0.2.9:9", "OUT_OF_SERVICE")):
+            node.register("works", address)
+            self.expect_status_of_copy(node, "works", status)
+
+
+@release_table.for_releases(release_table.since("0.6.0"))
+class MarksOfCopies(RecordedMarks):
     def test_muster_sync_still_writes_them(self):
         recorded = json.loads((self.recorded / "reserves" / "marks.json").read_text(encoding="ascii"))
         self.assertEqual(reserves.marks(self.regions.import_reserves()), recorded)

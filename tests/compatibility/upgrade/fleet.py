@@ -24,7 +24,7 @@ class Instance:
     edge: tuple = None   # the entry of edge_names.ALL from which its name is made
     status: str = "UP"
     color: str = "red"   # a value in its metadata
-    settled: bool = False  # every node that can read it has listed it
+    settled: bool = False  # every node has listed it
 
     @property
     def key(self):
@@ -89,7 +89,7 @@ class Fleet:
     def send(self, home, method, path, body=None, statuses=(200, 201, 204)):
         """Sends a write to the first node that serves it, as a client does."""
         for node in self.from_home(home):
-            reply, _ = attempt(node, lambda node: node.request(method, path, body=body))
+            reply = attempt(node, lambda node: node.request(method, path, body=body))
             if reply and reply.status != 503:
                 assert reply.status in statuses, f"{method} {path} at {node.address}: {reply}"
                 return
@@ -99,7 +99,7 @@ class Fleet:
         """No instance has an enabled port, so the nodes probe nothing. Self-preservation counts addresses."""
         number = next(self.numbers)
         address, metadata = f"127.1.{number // 250 % 250}.{number % 250 + 1}", {"color": one.color}
-        if number % 2 and one.service == one.service.strip():  # since 0.3.0, Eureka's API removes such blanks
+        if number % 2 and one.service == one.service.strip():  # Eureka's API removes such blanks
             body = eureka.an_instance(one.service, one.id, ipAddr=address, port={"$": 9000, "@enabled": "false"},
                                       metadata=metadata, leaseInfo=eureka.lease(*LEASE.values()))
             self.send(one.home, "POST", f"/eureka/apps/{quoted(one.service.upper())}", body)
@@ -146,7 +146,7 @@ class Fleet:
         for home in range(len(self.nodes)):
             waiting = [one for one in list(self.live.values()) if one.home == home]
             for node in self.from_home(home):
-                renewed = self.renew_at(node, [one for one in waiting if node.program.reads(one.edge)])
+                renewed = self.renew_at(node, waiting)
                 waiting = [one for one in waiting if one.key not in renewed]
 
     def renew_at(self, node, instances):
@@ -155,13 +155,13 @@ class Fleet:
             return set()
         body = {"instances": [{"service": one.service, "id": one.id} for one in instances]}
         settled = {one.key for one in instances if one.settled}
-        reply, program = attempt(node, lambda node: node.post("/v1/renew", body))
+        reply = attempt(node, lambda node: node.post("/v1/renew", body))
         if not reply or reply.status == 503:
             return set()
         assert reply.status == 200, f"renewals at {node.address}: {reply.status} {reply.raw[:300]!r}"
         results = [result["result"] for result in reply.json()["results"]]
         for one, result in zip(instances, results, strict=True):
-            known = one.key in settled and one.key in self.live and program.reads(one.edge)
+            known = one.key in settled and one.key in self.live
             if known and result not in ("renewed", "not_ready"):
                 self.faults.append(f"{node.address} responds to the renewal of {one.key} with {result}")
         return {one.key for one, result in zip(instances, results) if result == "renewed"}
@@ -171,30 +171,30 @@ class Fleet:
     def read_all(self):
         for node, read in itertools.product(self.nodes, (native_list, eureka_list)):
             try:
-                listed, program = attempt(node, read)
+                listed = attempt(node, read)
             except AssertionError as error:
                 if ": 503 " in str(error):  # it starts or stops
                     continue
                 raise
             if listed is not None:
                 self.reads += 1
-                self.check_list(f"{read.__name__} of {node.address}", program, listed)
+                self.check_list(f"{read.__name__} of {node.address}", listed)
 
-    def check_list(self, reader, program, listed):
+    def check_list(self, reader, listed):
         """A node that has listed a live instance must go on listing it, also after its restart."""
         live = dict(self.live)
-        before = {key for key in self.seen.get(reader, ()) if key in live and program.reads(live[key].edge)}
+        before = {key for key in self.seen.get(reader, ()) if key in live}
         if missing := before - listed.keys():
             self.faults.append(f"{reader} lacks {len(missing)} live instances, such as {min(missing)}")
         self.seen[reader] = set(listed)
         if preserved := [key for key, one in listed.items()
-                         if key in live and one.get("lease", {}).get("state") in ("held", "preserved")]:
+                         if key in live and one.get("lease", {}).get("state") == "preserved"]:
             self.faults.append(f"{reader} preserves {len(preserved)} instances that renew, such as {min(preserved)}")
 
     def check_nodes(self):
-        """Fails unless each node lists exactly the live instances that it can read, each with its last write."""
+        """Fails unless each node lists exactly the live instances, each with its last write."""
         for node in self.nodes:
-            wanted = {(*key, one.status, one.color) for key, one in self.live.items() if node.program.reads(one.edge)}
+            wanted = {(*key, one.status, one.color) for key, one in self.live.items()}
             found = {(*key, one["status"], one["metadata"].get("color")) for key, one in native_list(node).items()}
             assert found == wanted, (f"{node.address} lacks {len(wanted - found)}: {sorted(wanted - found)[:5]}; "
                                      f"it should not have {len(found - wanted)}: {sorted(found - wanted)[:5]}")

@@ -1,6 +1,5 @@
-"""Nodes that change their program, and what each program accepts and reads."""
+"""Nodes that change their program, and the names that each program accepts."""
 import re
-import subprocess
 
 import cluster
 import edge_names
@@ -13,24 +12,9 @@ class Program:
 
     def __init__(self, path):
         self.path = path
-        version = subprocess.check_output([path, "--version"], text=True).split()[1]
-        # From 0.2 on, a node reads every name that any version accepted, and withholds what a peer cannot read.
-        self.tolerant = version != "0.1.0"
-        release = tuple(map(int, version.split(".")[:2]))
-        self.has_checks, self.has_owners = release >= (0, 3), release >= (0, 4)
         with Node(self, cluster.free_port()) as node:
             self.accepted = {key for key in edge_names.ALL if node.put(native_path(*key), {}).status == 201}
         assert self.accepted >= set(edge_names.ACCEPTED_BY_ALL), f"{path} refuses names that every release accepted"
-
-    def reads(self, edge):
-        """`edge` is one of edge_names.ALL, or None for an ordinary name."""
-        return self.tolerant or edge is None or edge in self.accepted or edge in edge_names.NOT_FOR_PATHS
-
-    def reads_names(self, service, instance_id):
-        """For names that edge_names.ALL lacks: they count as the edge with the same kind of characters."""
-        if not service.isascii():
-            return self.reads(edge_names.WIDER_SERVICES[0])
-        return self.reads(edge_names.NOT_FOR_XML[0] if "\uffff" in instance_id else None)
 
 
 class Node(cluster.Node):
@@ -64,10 +48,10 @@ class Cluster(cluster.Cluster):
 
 
 def attempt(node, request):
-    """Returns the result of `request(node)` and the program that gave it, or None twice if the node restarts."""
+    """Returns the result of `request(node)`, or None if the node restarts."""
     program = node.program
     try:
         result = request(node)
     except (OSError, musterd.http_exchange.Closed):
-        return None, None
-    return (result, program) if node.program is program else (None, None)
+        return None
+    return result if node.program is program else None

@@ -19,8 +19,6 @@ CONFIG = '[checks]\nallow = ["127.0.0.0/24"]\n[consul]\nlisten = "127.0.0.1:0"\n
 class Upgrade(unittest.TestCase):
     def setUp(self) -> None:
         self.today, self.earlier = Program(os.environ["MUSTERD"]), Program(os.environ["EARLIER_MUSTERD"])
-        if not self.earlier.has_checks:
-            self.skipTest("that release does not serve Consul's API")
 
     def test_an_index_grows_with_each_change_at_old_and_new_nodes_in_turn(self) -> None:
         nodes = self.enterContext(Cluster(self.today, self.earlier, config=CONFIG))

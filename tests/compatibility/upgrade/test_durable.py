@@ -1,6 +1,6 @@
 """Goal: durable data survives an upgrade, a rollback and a second upgrade, and mixed clusters agree on it.
 Method: send the writes of tests/functional/durability to both daemons. EARLIER_MUSTERD has the path of the earlier
-one. The tests that need checks run only with a release that has them."""
+one."""
 import itertools
 import os
 import sys
@@ -27,7 +27,7 @@ def renamed(suffix):
     return [write._replace(name=f"{write.name}-{suffix}") for write in writes.OF_INSTANCES]
 
 
-class UpgradeTest(unittest.TestCase):
+class Durable(unittest.TestCase):
     today = earlier = None
 
     def start(self, *programs, config=writes.CONFIG):
@@ -44,8 +44,6 @@ class UpgradeTest(unittest.TestCase):
         eventually(PATIENCE_S, lambda: self.assertEqual(
             {peer["registry"] for node in self.nodes for peer in node.get("/v1/diff").json()["peers"]}, {"equal"}))
 
-
-class EveryRelease(UpgradeTest):
     def test_the_database_does_not_undo_what_was_written_during_a_rollback(self):
         node, = self.start(self.earlier, config="")
         names = ("kept", "ended", "later")
@@ -69,8 +67,6 @@ class EveryRelease(UpgradeTest):
         crash_and_restart(self.nodes)
         self.assertEqual(drained(), ["later"])
 
-
-class WithChecks(UpgradeTest):
     def test_upgrade_rollback_and_second_upgrade_keep_every_write(self):
         node, = self.start(self.earlier)
         sent = []
@@ -118,9 +114,8 @@ class WithChecks(UpgradeTest):
             self.check(chosen, f"after start {start} on the full disk")
         node.disk.repair()
         eventually(PATIENCE_S, lambda: done(writes.CHECKED(node, "later")))
-        eventually(PATIENCE_S, lambda: self.assertEqual(list(Path(node.data_dir).glob("checked/snapshot-*")), []))
         crash_and_restart(self.nodes)
-        self.check(chosen, "after the import")
+        self.check(chosen, "after the repair")
         self.assertEqual(node.ids("later"), ["i"])
 
     def test_a_mixed_cluster_shows_the_writes_of_both_releases(self):
@@ -166,7 +161,6 @@ class WithChecks(UpgradeTest):
         for name in ("drained", "removed"):
             done(writes.CHECKED(node, name))
         node.disk.cause(faulty_disk.FAILING)
-        # 0.3.0 confirms the receipt of a write all the same.
         peer.disk.cause(faulty_disk.HANGING)
         self.assertEqual(writes.CHECKED(node, "new").status // 100, 5)
         self.assertEqual(writes.CANCEL(node, "removed").status // 100, 5)
@@ -177,5 +171,5 @@ class WithChecks(UpgradeTest):
 
 if __name__ == "__main__":
     faulty_disk.use_own_mounts()
-    UpgradeTest.today, UpgradeTest.earlier = Program(musterd.binary()), Program(os.environ["EARLIER_MUSTERD"])
-    unittest.main(verbosity=2, defaultTest=None if UpgradeTest.earlier.has_checks else "EveryRelease")
+    Durable.today, Durable.earlier = Program(musterd.binary()), Program(os.environ["EARLIER_MUSTERD"])
+    unittest.main(verbosity=2)

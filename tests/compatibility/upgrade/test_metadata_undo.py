@@ -31,9 +31,7 @@ class Undo(unittest.TestCase):
         expect(earlier.put(INSTANCE, {"metadata": {"weight": "70", "note": "cold"}}), weight="70", note="cold")
         expect(earlier.patch(INSTANCE + "/metadata", {"weight": "5"}), weight="5", note="cold")
         expect(today.put(INSTANCE, {"metadata": {"weight": "80"}}), weight="5")
-        # Their `content` differs, since the earlier daemon does not keep the extension that marks an undo.
-        musterd.eventually(PATIENCE_S, lambda: self.assertEqual(
-            [peer["registry"] for node in nodes for peer in node.get("/v1/diff").json()["peers"]], ["equal"] * 2))
+        nodes.wait_equal(PATIENCE_S)
 
 
 if __name__ == "__main__":

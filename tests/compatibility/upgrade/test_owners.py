@@ -1,4 +1,4 @@
-"""Goal: 0.3.0 sees the drains of owners as one, later releases keep them apart, and what each does to them lasts.
+"""Goal: both daemons keep the drains of owners apart, and what each does to them lasts.
 Method: nodes change between today's daemon and the one in EARLIER_MUSTERD."""
 import os
 import sys
@@ -38,8 +38,6 @@ def drain_twice(node: Node, service: str) -> str:
 class Owners(unittest.TestCase):
     def setUp(self) -> None:
         self.today, self.earlier = Program(musterd.binary()), Program(os.environ["EARLIER_MUSTERD"])
-        if not self.earlier.has_checks:
-            self.skipTest("this release is older than 0.3.0")
 
     def test_a_rollback_and_a_second_upgrade(self) -> None:
         node, = self.enterContext(Cluster(self.today))
@@ -53,12 +51,10 @@ class Owners(unittest.TestCase):
         done(writes.eureka_call("PUT", "/status?value=UP")(node, "set-up"))
         done(writes.DRAIN(node, "replaced"))
         node.change_to(self.today)
-        # Only a release that does not know owners lets these writes end their drains.
-        spared = ["deploy", "hosts"] if self.earlier.has_owners else []
         for _ in range(2):
             self.assertEqual([owners(node, name) for name in ("kept", "ended", "replaced")],
-                             [["deploy", "hosts"], [], [None, *spared]])
-            self.assertEqual(writes.statuses(node, "set-up"), ["OUT_OF_SERVICE" if spared else "UP"])
+                             [["deploy", "hosts"], [], [None, "deploy", "hosts"]])
+            self.assertEqual(writes.statuses(node, "set-up"), ["OUT_OF_SERVICE"])
             self.assertEqual(override(node, "absent")["until"], ends["absent"])
             node.crash()
             node.restart()
@@ -79,15 +75,10 @@ class Owners(unittest.TestCase):
             musterd.eventually(PATIENCE_S, check)
 
         agree("restarts", ["deploy", "hosts"])
-        reply = writes.native("PUT", "/drain", {"owner": "more", "reason": "more"})(new, "restarts")
-        if self.earlier.has_owners:
-            done(reply)
-            agree("restarts", ["deploy", "hosts", "more"])
-            done(writes.native("DELETE", "/drain?owner=more")(old, "restarts"))
-            agree("restarts", ["deploy", "hosts"])
-        else:
-            self.assertEqual(reply.status, 409)
-            self.assertIn(old.address, reply.json()["detail"])
+        done(writes.native("PUT", "/drain", {"owner": "more", "reason": "more"})(new, "restarts"))
+        agree("restarts", ["deploy", "hosts", "more"])
+        done(writes.native("DELETE", "/drain?owner=more")(old, "restarts"))
+        agree("restarts", ["deploy", "hosts"])
         done(writes.CANCEL(old, "restarts"))
         done(writes.LEASED(old, "restarts"))
         done(UNDRAIN(old, "ended"))

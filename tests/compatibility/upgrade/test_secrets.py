@@ -1,11 +1,8 @@
 #!/usr/bin/env python3
-"""Goal: a cluster with a secret does not split during an upgrade or a rotation that follows the documented steps.
+"""Goal: a cluster with a secret does not split during an upgrade, even while the secret is being replaced.
 Method: after each step, all nodes must be linked and know each other's addresses. EARLIER_MUSTERD has the path of the
 earlier daemon."""
 import os
-import re
-import signal
-import subprocess
 import sys
 import unittest
 from pathlib import Path
@@ -19,7 +16,6 @@ from musterd import eventually
 from nodes import Cluster, Node, Program
 
 OLD, NEW = "the old secret of this cluster", "the new secret of this cluster"
-PAGE = HERE.parents[2] / "docs" / "guides" / "upgrading-older-releases.md"
 
 
 class Secrets(unittest.TestCase):
@@ -44,31 +40,12 @@ class Secrets(unittest.TestCase):
         for node in nodes:
             eventually(cluster.LINKED_SECONDS, lambda node=node: check(node), "the links")
 
-    def test_a_secret_file_that_begins_with_a_comment(self):
-        command, = re.findall(r"^ +(cp -p secret .*)$", PAGE.read_text(encoding="utf-8"), re.MULTILINE)
-        for mark in ("", "\ufeff"):
-            nodes = self.start(f"{mark}# Ansible managed\r\n{OLD}\r\n")
+    def test_comments_and_a_byte_order_mark_in_the_file_need_no_steps(self):
+        for start in ("\ufeff", "# Ansible managed\r\n", "\ufeff# Ansible managed\r\n"):
+            nodes = self.start(f"{start}{OLD}\r\n")
             for node in nodes:
-                subprocess.run(command, shell=True, cwd=node.folder, check=True)
-                node.config += f'accepted_secret_file = "{node.folder}/first-line"\n'
                 node.change_to(self.today)
                 self.check_together(*nodes)
-            for node in nodes:
-                node.config = node.config[:node.config.index("accepted_secret_file")]
-                node.write_config(node.config)
-                Path(node.folder, "secret").write_text(OLD, encoding="utf-8")
-                node.signal(signal.SIGHUP)
-                node.wait_for_log("reloaded changed=1 needs_restart=0")
-                self.check_together(*nodes)
-            for node in nodes:
-                node.change_to(self.earlier)
-                self.check_together(*nodes)
-
-    def test_a_byte_order_mark_needs_no_steps(self):
-        nodes = self.start(f"\ufeff{OLD}\r\n")
-        for node in nodes:
-            node.change_to(self.today)
-            self.check_together(*nodes)
 
     def test_an_earlier_node_links_with_either_secret_whichever_side_dials(self):
         def run(program, config, *peers):

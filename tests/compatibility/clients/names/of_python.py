@@ -18,7 +18,7 @@ def parameters(name, function):
 
 def members(kind):
     own = [base for base in kind.__mro__ if base.__module__.startswith("muster")]
-    for name in {name for base in own for name in [*vars(base), *vars(base).get("__annotations__", ())]}:
+    for name in {name for base in own for name in [*vars(base), *inspect.get_annotations(base)]}:
         if not name.startswith("_"):
             yield f"{kind.__name__}.{name}"
             if inspect.isfunction(getattr(kind, name, None)):
