@@ -2,11 +2,11 @@
 import contextlib
 import json
 import os
-import select
 import signal
 import subprocess
 import time
 from collections.abc import Callable, Generator
+from concurrent import futures
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -65,19 +65,17 @@ class Running:
             self.process = subprocess.Popen(
                 [ISOLATED, python, recorder.__file__, self.records, json.dumps(left_out), *script],
                 cwd=folder, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log, process_group=0)
-        self.ended = os.pidfd_open(self.process.pid)
-
-    def fileno(self) -> int:
-        """It can be read once the suite has ended."""
-        return self.ended
+        # WNOWAIT leaves the process to finish(), so that its id cannot be reused before that.
+        self.ended = futures.ThreadPoolExecutor(1).submit(os.waitid, os.P_PID, self.process.pid,
+                                                          os.WEXITED | os.WNOWAIT)
 
     def finish(self) -> Result:
         """Kills what is left of the suite."""
         with contextlib.suppress(ProcessLookupError):
             os.killpg(self.process.pid, signal.SIGKILL)
+        self.ended.result()
         _, status, usage = os.wait4(self.process.pid, 0)
         self.process.returncode = os.waitstatus_to_exitcode(status)
-        os.close(self.ended)
         text = self.log.read_text(encoding="utf-8", errors="replace")
         if time.monotonic() >= self.deadline:
             text += f"\nIt has reached its limit of {self.suite.seconds_max:.0f} s.\n"
@@ -97,8 +95,8 @@ def run_all(suites: list[Suite], jobs: int, start: Callable[[Suite], Running]) -
             while waiting and share(waiting[0]) + sum(share(one.suite) for one in running) <= jobs:
                 running.append(start(waiting.pop(0)))
             first_due = min(running, key=lambda one: one.deadline)
-            ended, _, _ = select.select(running, [], [], max(first_due.deadline - time.monotonic(), 0))
-            for one in ended or [first_due]:
+            futures.wait([one.ended for one in running], first_due.deadline - time.monotonic(), futures.FIRST_COMPLETED)
+            for one in [one for one in running if one.ended.done()] or [first_due]:
                 running.remove(one)
                 yield one.finish()
     finally:
