@@ -52,12 +52,6 @@ SendAway::Known* SendAway::remember(Client client, Monotonic now) {
   return &known;
 }
 
-bool SendAway::fails_retry(Known& known, Monotonic now) {
-  if (known.retries == 0 || now - known.failed > retry_time) return false;
-  --known.retries;
-  return true;
-}
-
 /// Counts a request against `stay`. If that is used up, prepares `known` for the retry and the return of the client.
 bool SendAway::fails_after(Stay& stay, Known& known, Monotonic now) {
   if (stay.used++ < stay.length) return false;
@@ -70,15 +64,21 @@ bool SendAway::fails_after(Stay& stay, Known& known, Monotonic now) {
 
 bool SendAway::fails_renewal(Client client, Monotonic now) {
   Known* const known = active_ ? remember(client, now) : nullptr;
-  return known && (fails_retry(*known, now) || fails_after(known->stay, *known, now));
+  return known && (std::exchange(known->retries, 0) > 0 || fails_after(known->stay, *known, now));
 }
 
 bool SendAway::fails_read(Client client, Reader& reader, bool has_list, Monotonic now) {
   Known* const known = active_ ? remember(client, now) : nullptr;
   if (!known) return note_read(reader), false;
   if (std::exchange(reader.has_read, true)) return fails_after(reader.stay, *known, now);
-  // Readers that open a connection for each request count as one.
-  if (fails_retry(*known, now) || (has_list && fails_after(known->stay, *known, now))) return true;
+  if (has_list) {
+    // Readers that open a connection for each request count as one.
+    const bool may_be_retry = known->retries > 0 && now - known->failed <= reconnect_time;
+    if (may_be_retry || fails_after(known->stay, *known, now)) return true;
+  } else if (known->retries > 0 && now - known->failed <= retry_time) {
+    --known->retries;
+    return true;
+  }
   reader.stay = {.length = known->stay.length, .used = 1};
   return false;
 }

@@ -18,6 +18,8 @@ namespace muster::core {
 /// serves one that comes back: for `first_stay` requests, and `stay_growth` times as long after each further return.
 /// It asks again at all because a balancer may have led the client back by chance.
 ///
+/// Some clients try the same node once more before the next one, on a new connection. That retry must fail too.
+///
 /// Apply a renewal before you fail it, and close the connection after a failure. Belongs to one loop.
 class SendAway {
  public:
@@ -29,9 +31,10 @@ class SendAway {
   static constexpr Monotonic client_memory{std::chrono::minutes(10)};
   static constexpr std::uint32_t first_stay = 4;
   static constexpr std::uint32_t stay_growth = 4;
-  /// Some clients try the same node once more before the next one. So one retry within this time fails too.
+  /// A reader without a list has nothing to fall back on. Its read counts as a retry only this soon after a failure.
   static constexpr Monotonic retry_time{std::chrono::seconds(2)};
-  /// A connection that opens within this time after another was closed counts as the return of its client.
+  /// A connection that opens within this time after another was closed may be of the same client. It is long enough
+  /// for a client on an overloaded host, and shorter than the usual 30 s between two reads.
   static constexpr Monotonic reconnect_time{std::chrono::seconds(10)};
   static constexpr Monotonic roamer_wait_max{std::chrono::minutes(1)};
 
@@ -63,10 +66,11 @@ class SendAway {
   /// Otherwise all functions below return false, so a request need not compute its Client.
   bool active() const { return active_; }
 
-  /// For a client that stays with a node until that fails.
+  /// For a client that stays with a node until that fails. Its next renewal counts as the retry, however late it is.
   bool fails_renewal(Client client, Monotonic now);
   /// For a list that such a client reads again and again. `has_list` is true if the request shows that the client has
-  /// read before, as one for changes does. Without that, the first read of a connection fails only as a retry.
+  /// read before, as one for changes does. Nothing tells a retry from the read of another client at its address, so
+  /// all such reads on new connections fail for `reconnect_time`. Without a list, one read fails for each failure.
   bool fails_read(Client client, Reader& reader, bool has_list, Monotonic now);
   /// Call it in place of fails_read() while not active().
   void note_read(Reader& reader) const { reader = {true, isolated_ ? reader.stay : Stay{}}; }
@@ -101,7 +105,6 @@ class SendAway {
 
   /// Null at the limit.
   Known* remember(Client client, Monotonic now);
-  static bool fails_retry(Known& known, Monotonic now);
   static bool is_urgent(Known& known, Monotonic away, Monotonic period);
   bool fails_after(Stay& stay, Known& known, Monotonic now);
 

@@ -26,6 +26,7 @@ TEST_CASE_METHOD(CutOffEurekaServer, "a heartbeat that sends its client away sti
   const core::InstanceState state = registry.core().instance({"billing", Body{}.id});
   CHECK(state.entry);
   CHECK(registry.core().gauges().late == 0);
+  CHECK(renew() == 502);  // it may be the client's retry
   CHECK(renew() == 200);
 }
 
