@@ -3,7 +3,6 @@ target_sources(muster_proto PRIVATE
   cbor_reader.cpp
   data_report.cpp
   decode.cpp
-  dialect.cpp
   encode.cpp
   hello.cpp
   record_reader.cpp

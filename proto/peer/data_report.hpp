@@ -8,9 +8,6 @@
 // never sees this message.
 namespace muster::peer {
 
-/// A node that does not announce this must not get the message.
-inline constexpr std::string_view data_report_capability = "data-report";
-
 struct DataReport {
   bool has_data = false;      ///< it has the data of its cluster; the other members are then false
   bool has_evidence = false;  ///< it knows that the cluster is not new

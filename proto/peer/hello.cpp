@@ -128,16 +128,6 @@ Details read_details(const Json& object) {
   return out;
 }
 
-/// Reads the fields that earlier versions do not send.
-void read_later_fields(const Json& object, Hello& out) {
-  constexpr auto nonce_bytes = std::tuple_size_v<Nonce>;
-  if (object.contains("token")) out.token = bytes<nonce_bytes>(object, "token");
-  if (const auto found = object.find("returned"); found != object.end())
-    for (const Json& one : checked_list(*found, "returned", returned_max))
-      out.returned.push_back(bytes_of<nonce_bytes>(one, "an entry in returned"));
-  if (object.contains("reads_details")) out.reads_details = flag(object, "reads_details");
-}
-
 Hello read_hello(const Json& object) {
   Hello out;
   out.protocol = static_cast<std::uint32_t>(number(object, "protocol", std::numeric_limits<std::uint32_t>::max()));
@@ -150,8 +140,12 @@ Hello read_hello(const Json& object) {
   Details details = read_details(object);
   swap_details(out, details);
   out.has_secret = flag(object, "secret");
-  out.nonce = bytes<std::tuple_size_v<Nonce>>(object, "nonce");
-  read_later_fields(object, out);
+  constexpr auto nonce_bytes = std::tuple_size_v<Nonce>;
+  out.nonce = bytes<nonce_bytes>(object, "nonce");
+  if (object.contains("token")) out.token = bytes<nonce_bytes>(object, "token");
+  if (const auto found = object.find("returned"); found != object.end())
+    for (const Json& one : checked_list(*found, "returned", returned_max))
+      out.returned.push_back(bytes_of<nonce_bytes>(one, "an entry in returned"));
   return out;
 }
 
@@ -196,7 +190,7 @@ Json to_json(Hello hello) {
   out["nonce"] = binary(hello.nonce);
   if (hello.token) out["token"] = binary(*hello.token);
   for (const Nonce& one : hello.returned) out["returned"].push_back(binary(one));
-  if (hello.reads_details) out["reads_details"] = true;
+  out["reads_details"] = true;  // without it, 0.7.0 would show its details to strangers
   return out;
 }
 
@@ -232,6 +226,11 @@ Greeting read(const Json& object) {
 }
 
 }  // namespace
+
+bool has_supported_release(const Hello& hello) {
+  return std::ranges::contains(hello.capabilities, "port-notes") ||
+         std::ranges::contains(hello.capabilities, "since-0.8");
+}
 
 void swap_details(Hello& hello, Details& details) {
   hello.version.swap(details.version);

@@ -39,8 +39,6 @@ struct Hello {
   std::string address;      ///< address of the node's API; `:port` if it listens on all addresses; may be empty
   bool has_secret = false;  ///< the sender will send a proof, and expects one
   Nonce nonce{};            ///< random, and new for each connection
-
-  // Earlier versions send none of the following fields.
   /// The IP address and port at which others reach the sender: "10.1.2.3:8761". If it differs from the address that was
   /// dialled, there is a proxy or a load balancer in between.
   std::string endpoint;
@@ -50,10 +48,21 @@ struct Hello {
   std::vector<Nonce> returned;          ///< tokens of nodes whose links the sender refused because of their address
   std::vector<std::string> neighbours;  ///< endpoints of the nodes that the sender has links with
   std::string url;                      ///< the URL at which clients reach the sender, if its operator has set one
-  bool reads_details = false;           ///< the sender reads Proof::details
 
   bool operator==(const Hello&) const = default;
 };
+
+/// What every node announces. 0.7.0 sends a peer only the messages that these name, and was the first release with
+/// `port-notes`. `since-0.8` will tell later nodes from older ones when that message is gone.
+inline constexpr std::array<std::string_view, 9> common_capabilities{
+    "extensions", "successors", "data-report", "settings", "watchers", "checks", "notices", "port-notes", "since-0.8"};
+/// The node has a data directory, so it keeps its id when it restarts.
+inline constexpr std::string_view lasting_capability = "lasting";
+/// The node answers a StoreRequest.
+inline constexpr std::string_view stores_capability = "stores";
+
+/// Whether the sender runs 0.7.0 or later. Older nodes are refused, since they lack messages that this one relies on.
+bool has_supported_release(const Hello& hello);
 
 /// The members of a Hello that strangers must not see.
 struct Details {
@@ -81,12 +90,11 @@ struct Welcome {
 };
 
 /// A digest of each setting that all nodes should share, by name. Unlike the other greetings, it is sent on a link that
-/// is up: at first, and after each change. Only nodes with the capability `settings_capability` get it.
+/// is up: at first, and after each change.
 struct SettingDigests {
   std::map<std::string, std::uint64_t> digests;
   bool operator==(const SettingDigests&) const = default;
 };
-inline constexpr std::string_view settings_capability = "settings";
 
 using Greeting = std::variant<Hello, Proof, Welcome, SettingDigests>;
 

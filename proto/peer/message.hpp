@@ -91,7 +91,7 @@ enum class RefillPhase : std::uint8_t {
   refilling,  ///< a client of an earlier life has shown up
 };
 
-/// What a beacon adds every two seconds, and always while `refill` is not complete. 0.2.0 and earlier send none.
+/// What a beacon adds every two seconds, and always while `refill` is not complete.
 struct BeaconNotes {
   std::uint64_t wall_s = 0;  ///< the sender's wall clock in seconds; 0 if that has stepped and is in doubt
   RefillPhase refill = RefillPhase::complete;
@@ -211,12 +211,12 @@ struct OpenPort {
   bool own_address = false;  ///< the instance calls from the address that it registered
   bool closed_now = false;   ///< its lease is overdue, and the sender can no longer connect
   bool open_now = false;     ///< its lease is overdue, and the sender has just connected
-  bool found_dead = false;   ///< the sender has hidden it while others of its service served; 0.3.0 skips this
+  bool found_dead = false;   ///< the sender has hidden it while others of its service served
 
   bool operator==(const OpenPort&) const = default;
 };
 
-/// Permits the receiver to connect to these ports too. 0.2.0 skips this message.
+/// Permits the receiver to connect to these ports too.
 struct OpenPorts {
   std::vector<std::pair<Key, OpenPort>> ports;
 };
@@ -242,8 +242,6 @@ struct PortNote {
 struct PortNotes {
   std::vector<std::pair<Key, PortNote>> notes;
 };
-/// The capability of a node that reads this message, and replies to it.
-inline constexpr std::string_view port_notes_capability = "port-notes";
 
 enum class CheckStep : std::uint8_t {
   ask,  ///< requests that the receiver run the check, and answer
@@ -252,14 +250,14 @@ enum class CheckStep : std::uint8_t {
   report,   ///< the instance has reported to the sender; `target` is a hash of the id of that check
 };
 
-/// CheckNote::round of a report that came from the address of its instance, through no proxy. 0.3.0 always sends 0.
+/// CheckNote::round of a report that came from the address of its instance, through no proxy.
 inline constexpr std::uint64_t direct_report = 1;
 
 struct CheckNote {
   CheckStep step = CheckStep::ask;
   std::uint64_t round = 0;         ///< the same in a request and its answer
   std::uint64_t target = 0;        ///< a hash of the check and its address
-  model::CheckResult result = {};  ///< in a request, `failed` has the checks to skip; 0.3.0 runs all
+  model::CheckResult result = {};  ///< in a request, `failed` has the checks to skip
   // Only in a verdict:
   std::uint64_t node = 0;      ///< the node that saw the result
   std::uint64_t witness = 0;   ///< the node that confirmed a failure, or 0
@@ -268,14 +266,10 @@ struct CheckNote {
   bool operator==(const CheckNote&) const = default;
 };
 
-/// About the checks of instances. 0.2.0 skips this message.
+/// About the checks of instances.
 struct CheckNotes {
   std::vector<std::pair<Key, CheckNote>> notes;
 };
-/// The capability of a node that knows the owners of drains. Its text comes from another feature of the same release.
-inline constexpr std::string_view owners_capability = "successors";
-/// The capability of a node that runs checks.
-inline constexpr std::string_view checks_capability = "checks";
 
 /// Requests that a node sync these records to its disk, since the sender's own does not take them.
 struct StoreRequest {
@@ -290,9 +284,6 @@ struct StoreResponse {
   std::uint64_t id = 0;
   bool stored = false;
 };
-
-/// The capability of a node that has a disk, and reads these two messages.
-inline constexpr std::string_view stores_capability = "stores";
 
 using Message = std::variant<Changes, Applied, Pull, StateChunk, ChunkApplied, Beacon, Renewals, LeaseStates, DigestAsk,
                              Digests, LeafDigests, Repair, Report, Release, ProbeRequest, ProbeResponse, OpenPorts,

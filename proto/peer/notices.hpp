@@ -12,8 +12,6 @@
 namespace muster::peer {
 
 /// A node that does not announce this must not get the message.
-inline constexpr std::string_view notices_capability = "notices";
-
 inline constexpr std::size_t faults_max = 64;
 inline constexpr std::size_t retirements_max = 1000;
 inline constexpr std::size_t empty_services_max = 1000;
@@ -52,7 +50,7 @@ struct EmptyService {
   bool operator==(const EmptyService&) const = default;
 };
 
-/// A service that has no own instance that works. Nodes of 0.6.0 neither send nor read this.
+/// A service that has no own instance that works.
 struct OutageNotice {
   std::string service;
   std::int64_t age_ms = 0;
@@ -63,7 +61,7 @@ struct OutageNotice {
   bool operator==(const OutageNotice&) const = default;
 };
 
-/// An instance that fails again and again. Nodes of 0.5.0 neither send nor read this.
+/// An instance that fails again and again.
 struct FlappingNotice {
   std::string service;
   std::string id;
@@ -76,8 +74,7 @@ struct FlappingNotice {
   bool operator==(const FlappingNotice&) const = default;
 };
 
-/// A registration that the sender has refused because of one of its settings, and that has not succeeded since. Nodes
-/// of 0.6.0 neither send nor read this; they show the sender's Fault about it.
+/// A registration that the sender has refused because of one of its settings, and that has not succeeded since.
 struct RefusalNotice {
   std::string service;  ///< empty if the sender could not tell, like the id
   std::string id;

@@ -10,7 +10,7 @@ namespace {
 constexpr std::size_t watchers_request_items = 4;
 constexpr std::size_t watchers_response_items = 6;
 constexpr std::size_t watcher_row_items = 7;
-// The items about calls follow the others, where earlier releases skip them.
+// The items about calls follow the others.
 constexpr std::size_t calls_request_items = watchers_request_items + 1;
 constexpr std::size_t calls_response_items = watchers_response_items + 4;
 constexpr std::size_t call_items = 4;

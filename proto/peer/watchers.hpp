@@ -13,9 +13,6 @@
 // so they are no Message, and the core never sees them.
 namespace muster::peer {
 
-/// A node that does not announce this must get none of these messages.
-inline constexpr std::string_view watchers_capability = "watchers";
-
 inline constexpr std::size_t watcher_rows_max = 1000;
 inline constexpr std::size_t watcher_identities_max = 100;
 /// The longest identity, address or client.
@@ -84,7 +81,7 @@ struct Watchers {
   bool truncated = false;        ///< `rows` does not have all
   std::vector<WatcherRow> rows;  ///< the first ones in their order
   WatcherIdentities identities;  ///< those with the most watchers
-  /// In place of the rest, if the request has asked for it. Nodes up to 0.5.0 never send it.
+  /// In place of the rest, if the request has asked for it.
   std::optional<Calls> calls = {};
 
   bool operator==(const Watchers&) const = default;

@@ -131,8 +131,7 @@ ExitCode Server::run() {
   watch_memory();
   start_reporting();
   signals_.set_deadline(time_to_end(configuration_.settings));
-  signals_.serve(
-      loop_, [this](int signal) { on_stop(signal); }, [this] { on_reload(); });
+  signals_.serve(loop_, [this](int signal) { on_stop(signal); }, [this] { on_reload(); });
   config::stop_opening_pipes();
   configuration_watch_.set_running(configuration_, secrets_.current());
   manager_.serve(loop_);
@@ -261,7 +260,7 @@ void Server::start_reporting() {
                   *data_wait_);
   alerts_.emplace(loop_, *status_, load, snapshots, registry_, cluster_->notices(), retirements_, events_, attention_,
                   log_);
-  retire_requests_.emplace(*status_, *alerts_, retirements_, registry_, events_, cluster_->notices(), audit_, log_);
+  retire_requests_.emplace(*status_, *alerts_, retirements_, registry_, events_, audit_, log_);
   snapshot_requests_.emplace(*status_, registry_, retirements_, background_, audit_);
   metrics_.emplace(*status_, load, configuration_.settings, registry_, events_, *cluster_, credentials_, retirements_,
                    alerts_->missing_nodes(), background_);

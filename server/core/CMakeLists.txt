@@ -104,7 +104,3 @@ add_library(muster_core STATIC
 )
 target_link_libraries(muster_core PUBLIC muster_proto PRIVATE PkgConfig::xxhash)
 muster_batches(muster_core BATCH base/rules.cpp)  # base/rules.cpp must be alone: see base/rules.hpp
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  # When a variant is copied, g++ 12 reports the alternatives that it does not contain.
-  target_compile_options(muster_core PRIVATE -Wno-maybe-uninitialized)
-endif()

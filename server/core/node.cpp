@@ -71,10 +71,10 @@ class Node::Impl {
   Commands commands{settings,  time,          membership,    records,    leases,   overrides,
                     startup,   crashes,       checks,        successors, liveness, cluster_preservation,
                     lifecycle, status_writes, registrations, names,      budget};
-  Replica replica{settings,  time,       outbox,  membership, replication, records,  leases,
-                  overrides, tombstones, startup, names,      checks,      lifecycle};
+  Replica replica{settings,  time,       membership, replication, records, leases,
+                  overrides, tombstones, startup,    names,       checks,  lifecycle};
   ChangeFeed change_feed{settings, replication, records, tombstones, replica};
-  PeerReport peer_report{settings, time, membership, replication, records, overrides, anti_entropy, names};
+  PeerReport peer_report{settings, time, membership, replication, records, anti_entropy, names};
   Beacons beacons{settings, time, membership, replication, records, leases, anti_entropy, startup, refill};
   Readiness readiness{settings, time, membership, replication, records, startup, refill, beacons};
   DurableWrites durable_writes{settings, time, membership, outbox, records, effects.replies};
@@ -95,7 +95,6 @@ class Node::Impl {
   void on(DiskReport report) { durable_writes.receive(report); }
 
   void keep_services_available();
-  void follow_clock();
   void store_for_peer(const model::Origin& peer, const peer::StoreRequest& request);
   void expire();
   void on_timer(Slot& slot);
@@ -190,7 +189,7 @@ void Node::Impl::on(Request&& request) {
   if (!outcome.unanswered.empty())
     cluster_preservation.await(request.id, std::move(outcome));
   else if (request.confirm && executed(outcome.result) && membership.any_linked())
-    confirmations.await(request.id, std::move(outcome), key_of_command(command));
+    confirmations.await(request.id, std::move(outcome));
   else
     durable_writes.reply(std::move(done));
 }
@@ -204,7 +203,7 @@ void Node::Impl::store_for_peer(const model::Origin& peer, const peer::StoreRequ
 }
 
 void Node::Impl::on(Timer) {
-  follow_clock();
+  overrides.follow_clock();
   if (time.leases_may_expire()) expire();
   leases.send();
   reply(confirmations.pass_time());
@@ -228,11 +227,6 @@ void Node::Impl::on(Timer) {
   peer_report.watch_nodes(effects.nodes);
   durable_writes.pass_time();
   time.sleep();
-}
-
-void Node::Impl::follow_clock() {
-  if (!beacons.has_member_without_notes()) records.clock().keep_lead();
-  overrides.follow_clock();
 }
 
 void Node::Impl::expire() {
@@ -277,16 +271,14 @@ void Node::Impl::reply(std::vector<Reply> replies) {
 }
 
 void Node::Impl::on(PeerUp up) {
-  records.track(up.dialect);
-  membership.up(up.peer, up.lasting, time.running(), up.dialect, up.reads_port_notes);
+  membership.up(up.peer, up.lasting, time.running());
   names.set_address(up.peer.node, up.address);
   membership.send_first_beacon(up.peer, beacons.own_state(), time.running());
   replication.up(up.peer, time.running());
   leases.states().send_all(up.peer);
   ports.up(up.peer, replication.known());
-  checks.up(up.peer, up.runs_checks);
+  checks.up(up.peer);
   if (up.stores) durable_writes.up(up.peer);
-  if (!up.knows_owners) overrides.up_with_earlier_release(up.peer);
   cluster_preservation.send_first_report(up.peer, time.now());
 }
 
@@ -298,7 +290,6 @@ void Node::Impl::on(PeerDown down) {
   anti_entropy.down(peer);
   leases.states().down(peer);
   checks.down(peer);
-  overrides.down(peer);
   durable_writes.down(peer);
 }
 
@@ -355,10 +346,10 @@ void Node::Impl::on(PeerMessage received) {
 
 std::uint64_t Node::Impl::clock_limit() const {
   if (!applies(Rule::plausible_clocks)) return model::clock_max;
-  // A step that is in doubt raises the limit only while it lasts. Earlier releases follow a step at once.
+  // A step that is in doubt raises the limit only while it lasts.
   HybridClock clock = records.clock();
   clock.own(HybridClock::clock_at(time.wall_ms()));
-  return beacons.has_member_without_notes() ? clock.limit() : clock.far_limit();
+  return clock.limit();
 }
 
 Gauges Node::Impl::gauges() const {

@@ -4,14 +4,13 @@
 #include <cstdint>
 #include <sstream>
 
-#include "proto/model/version.hpp"
 #include "server/store/read_errors.hpp"
 #include "server/store/snapshot_directory.hpp"
 
 namespace muster::store {
 namespace {
 
-// The first line is one of these. Each further line has the id of a node.
+// The first line is one of these. Further lines are ignored.
 constexpr const char* with_evidence = "earlier-cluster";
 constexpr const char* without_evidence = "no-evidence";
 
@@ -27,16 +26,13 @@ std::optional<EmptyMark> read_empty_mark(const std::string& data_directory) {
   std::istringstream file(content.text);
   std::string first;
   file >> first;
-  EmptyMark mark{.has_evidence = first != without_evidence};
-  for (std::uint64_t node = 0; file >> std::hex >> node;) mark.empty_nodes.insert(node);
-  return mark;
+  return EmptyMark{.has_evidence = first != without_evidence};
 }
 
 Problem write_empty_mark(const std::string& data_directory, const std::optional<EmptyMark>& mark) {
   const std::string path = empty_mark_path(data_directory);
   if (!mark) return remove_file(path);
-  std::string text = mark->has_evidence ? with_evidence : without_evidence;
-  for (const std::uint64_t node : mark->empty_nodes) text.append("\n").append(model::node_name(node));
+  const std::string text = mark->has_evidence ? with_evidence : without_evidence;
   const std::string directory = checked_directory_of(data_directory);
   if (Problem problem = create_directory(directory, data_directory)) return problem;
   const std::string temporary = path + ".new";

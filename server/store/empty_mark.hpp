@@ -1,8 +1,6 @@
 #pragma once
 
-#include <cstdint>
 #include <optional>
-#include <set>
 #include <string>
 
 #include "server/store/file.hpp"
@@ -12,8 +10,7 @@
 namespace muster::store {
 
 struct EmptyMark {
-  bool has_evidence = false;                 ///< the cluster is known not to be new
-  std::set<std::uint64_t> empty_nodes = {};  ///< peers of earlier releases that have started empty too
+  bool has_evidence = false;  ///< the cluster is known not to be new
 
   bool operator==(const EmptyMark&) const = default;
 };

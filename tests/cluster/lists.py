@@ -51,7 +51,6 @@ def arguments():
     parser.add_argument("--seeds", type=int, default=2, help="how many; even ones have no regular repair for Eureka")
     parser.add_argument("--jobs", type=int, default=10, help="how many seeds run side by side")
     parser.add_argument("--nodes", type=int, default=3)
-    parser.add_argument("--old-daemon", action="store_true", help="leaves out the settings that 0.4.0 lacks")
     parser.add_argument("--keep-logs", metavar="FOLDER", help="writes all logs and trails to this folder")
     parser.add_argument("--clients", "--instances", help=argparse.SUPPRESS)  # tests/run passes those of faults.py too
     return parser.parse_args()
@@ -71,7 +70,7 @@ class Trial:
         self.hosts = [Host(FIRST_HOST + number, number < LASTING_HOSTS, *common) for number in range(HOSTS)]
         self.readers = [kind(FIRST_READER + number, *common) for number, kind in enumerate(READERS)]
         actors = self.hosts + self.readers
-        repair = "" if options.old_daemon else f"eureka.repair_period_s = {options.seed % 2 * REPAIR_PERIOD_S}\n"
+        repair = f"eureka.repair_period_s = {options.seed % 2 * REPAIR_PERIOD_S}\n"
         self.nodes, switch = connect(options, folder, CONFIG + repair, [one.place for one in actors])
         nemesis = FleetNemesis([one.address for one in actors], self.nodes, switch, self.history, options.seed)
         logs = options.keep_logs and f"{options.keep_logs}/lists-{options.seed}"

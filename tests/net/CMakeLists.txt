@@ -19,6 +19,7 @@ muster_test_program(net_tests TEST net_tests LABELS net threads TIMEOUT 300
     peers/peer_admission_test.cpp
     peers/peer_balancer_test.cpp
     peers/peer_messages_test.cpp
+    peers/peer_releases_test.cpp
     peers/peer_secrets_test.cpp
     peers/peer_strangers_test.cpp
     peers/peers_test.cpp

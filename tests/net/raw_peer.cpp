@@ -103,8 +103,11 @@ std::string RawPeer::farewell() {
 }
 
 void RawPeer::greet(const net::PeerIdentity& identity) {
+  greet(handshake_of(identity, net::Handshake::Role::dialed));
+}
+
+void RawPeer::greet(net::Handshake handshake) {
   if (upgrade() != 101) throw std::runtime_error("no upgrade: " + head_);
-  net::Handshake handshake = handshake_of(identity, net::Handshake::Role::dialed);
   send(frame_of(item(handshake.opening())));
   while (handshake.state() != net::Handshake::State::done) {
     const auto payload = frame();
@@ -144,6 +147,7 @@ std::string item(std::string_view bytes) {
 
 net::Handshake handshake_of(const net::PeerIdentity& identity, net::Handshake::Role role) {
   peer::Hello hello;
+  hello.capabilities.assign(peer::common_capabilities.begin(), peer::common_capabilities.end());
   hello.cluster = identity.cluster;
   hello.origin = identity.origin;
   hello.version = identity.version;

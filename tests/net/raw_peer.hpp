@@ -37,6 +37,7 @@ class RawPeer {
   std::string farewell();
   /// Completes the handshake, so that the node has a link.
   void greet(const net::PeerIdentity& identity);
+  void greet(net::Handshake handshake);
   /// Reads until the other end closes the connection.
   std::string rest();
   bool is_closed();

@@ -68,7 +68,6 @@ muster_test_program(sim_tests
     cluster/lease_states_test.cpp
     cluster/liveness_test.cpp
     cluster/metadata_undo_test.cpp
-    cluster/mixed_releases_test.cpp
     cluster/operators_test.cpp
     cluster/overrides_test.cpp
     cluster/random_cluster_test.cpp

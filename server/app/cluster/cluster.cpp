@@ -1,8 +1,6 @@
 #include "server/app/cluster/cluster.hpp"
 
 #include <algorithm>
-#include <array>
-#include <cstddef>
 #include <memory>
 #include <variant>
 
@@ -15,43 +13,14 @@
 namespace muster::app {
 namespace {
 
-constexpr std::string_view lasting_capability = "lasting";  ///< the node has a data directory
-
 net::PeerIdentity with_capabilities(net::PeerIdentity identity, bool lasting) {
-  if (lasting) identity.capabilities.emplace_back(lasting_capability);
-  identity.capabilities.emplace_back(peer::owners_capability);
-  if (lasting) identity.capabilities.emplace_back(peer::stores_capability);
-  identity.capabilities.emplace_back(peer::extensions_capability);
-  identity.capabilities.emplace_back(peer::data_report_capability);
-  identity.capabilities.emplace_back(peer::settings_capability);
-  identity.capabilities.emplace_back(peer::watchers_capability);
-  identity.capabilities.emplace_back(peer::checks_capability);
-  identity.capabilities.emplace_back(peer::notices_capability);
-  identity.capabilities.emplace_back(peer::port_notes_capability);
+  if (lasting) {
+    identity.capabilities.emplace_back(peer::lasting_capability);
+    identity.capabilities.emplace_back(peer::stores_capability);
+  }
   for (const std::string& format : model::payload_capabilities()) identity.capabilities.push_back(format);
   return identity;
 }
-
-/// The bytes of one message for each dialect. Each is encoded when it is first needed.
-class Encodings {
- public:
-  explicit Encodings(const peer::Message& message) : message_(message) {}
-
-  /// Null if a node of this dialect can read nothing of the message.
-  const net::Message& in(peer::Dialect dialect) {
-    net::Message& bytes = bytes_.at(static_cast<std::size_t>(dialect));
-    if (bytes) return bytes;
-    if (dialect == peer::Dialect::extensible)
-      bytes = std::make_shared<const std::string>(peer::encode(message_));
-    else if (const auto part = peer::readable_part(dialect, message_))
-      bytes = std::make_shared<const std::string>(peer::encode(*part));
-    return bytes;
-  }
-
- private:
-  const peer::Message& message_;
-  std::array<net::Message, static_cast<std::size_t>(peer::Dialect::extensible) + 1> bytes_;
-};
 
 }  // namespace
 
@@ -86,7 +55,6 @@ void Cluster::check_peers() {
     const net::PeersStatus status = list_.check();
     isolation_.update(status);
     list_.set_isolated(isolation_.isolated());
-    link_log_.log_withheld();
     link_log_.log_refusals(status.refusals);
     check_peers();
   });
@@ -106,21 +74,20 @@ void Cluster::send_settings() {
 
 void Cluster::send(std::vector<core::Outgoing> messages) {
   for (const core::Outgoing& outgoing : messages) {
-    if (dialects_.empty()) return;
+    if (linked_peers_.empty()) return;
     const bool write = std::holds_alternative<peer::Changes>(outgoing.message) && !outgoing.to;
-    if (outgoing.to && !dialects_.contains(*outgoing.to)) continue;
-    Encodings bytes(outgoing.message);
+    if (outgoing.to && !linked_peers_.contains(*outgoing.to)) continue;
+    const auto bytes = std::make_shared<const std::string>(peer::encode(outgoing.message));
     if (write) flush_waits_.begin_write();
     if (outgoing.to) {
-      send(*outgoing.to, bytes.in(dialects_.at(*outgoing.to)), false);
+      send(*outgoing.to, bytes, false);
     } else {
-      for (const auto& [origin, dialect] : dialects_) send(origin, bytes.in(dialect), write);
+      for (const model::Origin& origin : linked_peers_) send(origin, bytes, write);
     }
   }
 }
 
 void Cluster::send(const model::Origin& to, const net::Message& bytes, bool write) {
-  if (!bytes) return;
   const auto number = peers_.send(to, bytes);
   if (number && write) flush_waits_.note_sent(to, *number);
 }
@@ -132,25 +99,20 @@ void Cluster::peer_up(const net::PeerInfo& peer) {
   log_->debug("link up node={} boot={} address={} remote={} version={} dialed={}", model::node_name(peer.origin.node),
               peer.origin.boot, peer.address, peer.remote, peer.version, peer.dialed);
   if (linked_) linked_(peer);
-  dialects_[peer.origin] = peer.dialect;
+  linked_peers_.insert(peer.origin);
   flush_waits_.link_up(peer.origin);
-  link_log_.link_up(peer.origin, peer.dialect);
-  data_reports_.link_up(peer.origin, has(peer::data_report_capability));
-  notices_.link_up(peer.origin, has(peer::notices_capability));
-  watchers_.link_up(peer.origin, has(peer::watchers_capability));
-  if (has(peer::settings_capability))
-    settings_.link_up(peer.origin, peer.address, peer.key);
-  else
-    settings_.link_up_without_digests(peer.origin, peer.address);
+  data_reports_.link_up(peer.origin);
+  notices_.link_up(peer.origin);
+  watchers_.link_up(peer.origin);
+  settings_.link_up(peer.origin, peer.address, peer.key);
   send_settings();
-  registry_.notify(core::PeerUp{peer.origin, has(lasting_capability), peer.address, peer.dialect,
-                                has(peer::checks_capability), has(peer::stores_capability),
-                                has(peer::owners_capability), has(peer::port_notes_capability)});
+  registry_.notify(
+      core::PeerUp{peer.origin, has(peer::lasting_capability), peer.address, has(peer::stores_capability)});
 }
 
 void Cluster::peer_down(model::Origin origin, net::EndCause cause, const std::string& reason) {
   log_->debug("link down node={} boot={} reason={}", model::node_name(origin.node), origin.boot, reason);
-  dialects_.erase(origin);
+  linked_peers_.erase(origin);
   flush_waits_.link_down(origin);
   link_log_.link_down(origin);
   data_reports_.link_down(origin);
@@ -159,7 +121,7 @@ void Cluster::peer_down(model::Origin origin, net::EndCause cause, const std::st
   settings_.link_down(origin);
   if (cause == net::EndCause::message_refused) link_log_.log_clock_refused(origin, reason);
   registry_.notify(core::PeerDown{origin, net::has_left(cause)});
-  if (dialects_.empty()) flush_waits_.release_all();
+  if (linked_peers_.empty()) flush_waits_.release_all();
 }
 
 void Cluster::on_message(model::Origin origin, std::string_view message) {
@@ -195,7 +157,7 @@ void Cluster::refuse_clock(const model::Origin& origin, std::uint64_t clock) {
   const auto ahead_ms = static_cast<core::WallMs>(core::time_of({clock, origin})) - Clock::wall_ms();
   const std::string node = registry_.address_of(origin.node);
   const std::string reason = "the clock of node " + node + " is " +
-                             std::to_string(ahead_ms / core::HybridClock::ahead_max_ms) + " days ahead of this node's";
+                             std::to_string(ahead_ms / core::HybridClock::day_ms) + " days ahead of this node's";
   link_log_.log_clock_ahead(node, reason);
   peers_.refuse(origin, reason);
 }

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -36,7 +36,7 @@ struct ClusterCounts {
   std::uint64_t writes_unflushed = 0;  ///< writes answered before the socket of any peer had accepted them
 };
 
-/// Connects the core to the links with other nodes. Encodes outgoing messages, each once for all links of a dialect.
+/// Connects the core to the links with other nodes. Encodes outgoing messages, each once for all links.
 /// Decodes incoming ones, and passes each to the part that it concerns. Call every member on the registry loop.
 class Cluster final : public net::Peers::Owner, public PeerTransport {
  public:
@@ -63,7 +63,7 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
   /// Sets what this node compares with its peers: see SettingsComparison::set_own().
   void share_settings(const config::Settings& settings, const api::Tokens* tokens);
   const SettingsComparison& settings() const { return settings_; }
-  bool linked() const { return !dialects_.empty(); }
+  bool linked() const { return !linked_peers_.empty(); }
   void drain(std::chrono::milliseconds deadline, std::function<void()> done);
 
   api::eureka::Replicas replicas(const std::string& scheme) const {
@@ -94,7 +94,7 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
   RegistryLoop& registry_;
   Log& log_;
   net::Peers peers_;
-  std::map<model::Origin, peer::Dialect> dialects_;  ///< of the linked peers
+  std::set<model::Origin> linked_peers_;
   FlushWaits flush_waits_;
   boost::asio::steady_timer check_timer_;
   PeerList list_;

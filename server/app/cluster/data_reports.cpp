@@ -7,9 +7,9 @@
 
 namespace muster::app {
 
-void DataReports::link_up(const model::Origin& peer, bool sends_reports) {
-  links_[peer] = {sends_reports};
-  if (sends_reports) send_own(peer);
+void DataReports::link_up(const model::Origin& peer) {
+  links_[peer] = {};
+  send_own(peer);
 }
 
 void DataReports::receive(const model::Origin& from, const peer::DataReport& report) {
@@ -19,8 +19,7 @@ void DataReports::receive(const model::Origin& from, const peer::DataReport& rep
 
 void DataReports::set_own(const peer::DataReport& report) {
   if (std::exchange(own_, report) == report) return;
-  for (const auto& [origin, link] : links_)
-    if (link.sends_reports) send_own(origin);
+  for (const auto& [origin, link] : links_) send_own(origin);
 }
 
 void DataReports::send_own(const model::Origin& to) {

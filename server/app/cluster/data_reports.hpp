@@ -14,7 +14,6 @@ namespace muster::app {
 class DataReports {
  public:
   struct Link {
-    bool sends_reports = false;  ///< false for 0.3.0 and earlier
     std::optional<peer::DataReport> report = {};
     std::optional<core::Monotonic> changed = {};  ///< when a report last replaced another
   };
@@ -22,7 +21,7 @@ class DataReports {
   /// `peers` must outlive this object.
   explicit DataReports(net::Peers& peers) : peers_(peers) {}
 
-  void link_up(const model::Origin& peer, bool sends_reports);
+  void link_up(const model::Origin& peer);
   void link_down(const model::Origin& peer) { links_.erase(peer); }
   void receive(const model::Origin& from, const peer::DataReport& report);
 

@@ -115,12 +115,7 @@ EmptyStart::View DataWait::view() const {
     // Data that a peer gets after its link has come up is not in its first copy, and may still be on its way.
     const bool has_more = link.report && link.report->has_data && link.changed &&
                           (other.lacking > 0 || (start_.waits() && now - *link.changed < beacons_arrive_within));
-    out.linked.push_back({.node = other.origin.node,
-                          .address = other.address,
-                          .copied = other.merged && !has_more,
-                          .sends_reports = link.sends_reports,
-                          .report = link.report,
-                          .refill = other.refill});
+    out.linked.push_back({.address = other.address, .copied = other.merged && !has_more, .report = link.report});
   }
   return out;
 }

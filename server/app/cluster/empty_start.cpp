@@ -5,19 +5,12 @@
 namespace muster::app {
 namespace {
 
-/// A node with another secret runs, and says nothing about its data. Other refusals may come from any server.
+/// A node with another secret, or of an old release, runs and says nothing about its data. Other refusals may come from
+/// any server.
 bool may_hide_data(const net::PeerEndpointStatus& endpoint) {
-  if (endpoint.state == net::PeerState::refused) return endpoint.end_cause == net::EndCause::secret_refused;
+  if (endpoint.state == net::PeerState::refused)
+    return endpoint.end_cause == net::EndCause::secret_refused || endpoint.end_cause == net::EndCause::release_refused;
   return endpoint.end_cause != net::EndCause::connection_refused;
-}
-
-/// Earlier releases show an empty start only in their beacons, and forget it soon. So `mark` remembers it.
-std::optional<peer::DataReport> report_of_earlier_release(const EmptyStart::LinkedPeer& linked,
-                                                          store::EmptyMark& mark) {
-  if (!linked.refill) return std::nullopt;
-  if (linked.refill != peer::RefillPhase::complete) mark.empty_nodes.insert(linked.node);
-  return peer::DataReport{.has_data = !mark.empty_nodes.contains(linked.node),
-                          .has_evidence = linked.refill == peer::RefillPhase::refilling};
 }
 
 }  // namespace
@@ -51,7 +44,7 @@ void EmptyStart::update(const View& view) {
   bool evidence = view.saw_sign;
   bool peer_misses_one = false, has_copied_a_peer = false;
   for (const LinkedPeer& linked : view.linked) {
-    const auto said = linked.sends_reports ? linked.report : report_of_earlier_release(linked, *mark_);
+    const std::optional<peer::DataReport>& said = linked.report;
     if (!said || !linked.copied) awaited_.push_back(linked.address);
     if (!said) continue;
     if (said->has_data && linked.copied) return end();

@@ -1,14 +1,12 @@
 #pragma once
 
 #include <chrono>
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "proto/peer/data_report.hpp"
-#include "proto/peer/message.hpp"
 #include "server/core/base/time.hpp"
 #include "server/net/peers/status.hpp"
 #include "server/store/empty_mark.hpp"
@@ -38,12 +36,9 @@ class EmptyStart {
   static constexpr std::chrono::minutes return_time{1};
 
   struct LinkedPeer {
-    std::uint64_t node = 0;
     std::string address = {};
     bool copied = false;  ///< this node has what the peer had when it made its report
-    bool sends_reports = true;
     std::optional<peer::DataReport> report = {};
-    std::optional<peer::RefillPhase> refill = {};  ///< none before its first beacon
   };
 
   struct View {

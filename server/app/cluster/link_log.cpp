@@ -1,6 +1,5 @@
 #include "server/app/cluster/link_log.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <cstddef>
 
@@ -13,23 +12,6 @@ constexpr std::size_t logged_refusals_max = 64;
 constexpr std::chrono::milliseconds refused_logged_after{2'000};
 
 }  // namespace
-
-void LinkLog::log_withheld() {
-  const auto may_need_line = [](const auto& item) {
-    return item.second.dialect != peer::Dialect::extensible && !item.second.withheld_logged;
-  };
-  if (std::none_of(links_.begin(), links_.end(), may_need_line)) return;
-  for (const core::PeerView& peer : registry_.peers_now()) {
-    const auto link = links_.find(peer.origin);
-    if (peer.withheld.records == 0 || link == links_.end() || std::exchange(link->second.withheld_logged, true))
-      continue;
-    const core::Key& example = peer.withheld.examples.front();
-    log_->warn(
-        "records withheld node={} records={} service={} id={}: that node runs an earlier release, which cannot read "
-        "such names, so it does not list these instances until it is upgraded. Logged once per link; see GET /v1/peers",
-        peer.address, peer.withheld.records, example.service, example.id);
-  }
-}
 
 bool LinkLog::is_first_refusal(const std::string& address, const std::string& reason) {
   return logged_refusals_.size() < logged_refusals_max && logged_refusals_.emplace(address, reason).second;
@@ -50,8 +32,7 @@ void LinkLog::log_refusals(const std::vector<net::PeerRefusalStatus>& refusals) 
 }
 
 void LinkLog::log_unusable(const model::Origin& origin, const peer::Unusable& unusable) {
-  const auto link = links_.find(origin);
-  if (link == links_.end() || std::exchange(link->second.unusable_logged, true)) return;
+  if (!sent_unusable_.insert(origin).second) return;
   log_->error(
       "node {} sent {}. Its other writes are applied. Logged once per link; muster_unusable_records_total counts "
       "further ones",

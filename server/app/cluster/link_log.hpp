@@ -1,6 +1,5 @@
 #pragma once
 
-#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -20,10 +19,8 @@ class LinkLog {
   /// The references must outlive this object.
   LinkLog(const RegistryLoop& registry, Log& log) : registry_(registry), log_(log) {}
 
-  void link_up(const model::Origin& peer, peer::Dialect dialect) { links_[peer] = {dialect}; }
-  void link_down(const model::Origin& peer) { links_.erase(peer); }
+  void link_down(const model::Origin& peer) { sent_unusable_.erase(peer); }
 
-  void log_withheld();
   void log_refusals(const std::vector<net::PeerRefusalStatus>& refusals);
   void log_unusable(const model::Origin& origin, const peer::Unusable& unusable);
   /// This node refuses the clock of the peer at the address `node`.
@@ -32,17 +29,11 @@ class LinkLog {
   void log_clock_refused(const model::Origin& by, const std::string& reason);
 
  private:
-  struct Link {
-    peer::Dialect dialect = peer::Dialect::extensible;
-    bool withheld_logged = false;
-    bool unusable_logged = false;
-  };
-
   bool is_first_refusal(const std::string& address, const std::string& reason);
 
   const RegistryLoop& registry_;
   Log& log_;
-  std::map<model::Origin, Link> links_;
+  std::set<model::Origin> sent_unusable_;  ///< linked peers about which log_unusable() has logged
   std::set<std::pair<std::string, std::string>> logged_refusals_;  ///< addresses and reasons
 };
 

@@ -11,7 +11,7 @@ void NoticeExchange::send_notices(bool changed, const std::function<peer::Notice
   net::Message message;
   for (auto& [origin, link] : links_) {
     link.notices_due = link.notices_due || changed;
-    if (!link.reads_notices || !link.notices_due || peers_.queued(origin) >= busy_bytes) continue;
+    if (!link.notices_due || peers_.queued(origin) >= busy_bytes) continue;
     if (!message) message = std::make_shared<const std::string>(peer::encode_notices(notices()));
     link.notices_due = false;
     peers_.send(origin, message);
@@ -40,13 +40,6 @@ std::map<model::Origin, std::vector<peer::RefusalNotice>> NoticeExchange::refusa
     const auto waited = std::chrono::floor<std::chrono::milliseconds>(registry_.monotonic() - link.reported_at);
     for (peer::RefusalNotice& refusal : out[origin] = link.refusals) refusal.age_ms += waited.count();
   }
-  return out;
-}
-
-std::vector<std::string> NoticeExchange::peers_without_notices() const {
-  std::vector<std::string> out;
-  for (const auto& [origin, link] : links_)
-    if (!link.reads_notices) out.push_back(registry_.address_of(origin.node));
   return out;
 }
 

@@ -2,7 +2,6 @@
 
 #include <functional>
 #include <map>
-#include <string>
 #include <utility>
 #include <vector>
 
@@ -19,7 +18,7 @@ class NoticeExchange {
   /// The references must outlive this object.
   NoticeExchange(net::Peers& peers, const RegistryLoop& registry) : peers_(peers), registry_(registry) {}
 
-  void link_up(const model::Origin& peer, bool reads_notices) { links_[peer] = {reads_notices}; }
+  void link_up(const model::Origin& peer) { links_[peer] = {}; }
   void link_down(const model::Origin& peer) { links_.erase(peer); }
   void receive(const model::Origin& from, peer::Notices notices);
 
@@ -30,17 +29,14 @@ class NoticeExchange {
   std::map<model::Origin, std::vector<peer::Fault>> faults_of_peers() const;
   /// With their present ages.
   std::map<model::Origin, std::vector<peer::RefusalNotice>> refusals_of_peers() const;
-  /// Whether the peer is linked, and has reported its faults if its release does that.
+  /// Whether the peer is linked, and has reported its faults.
   bool has_heard_from(const model::Origin& peer) const {
     const auto link = links_.find(peer);
-    return link != links_.end() && (link->second.has_reported || !link->second.reads_notices);
+    return link != links_.end() && link->second.has_reported;
   }
-  /// The addresses of the linked nodes whose release knows no notices.
-  std::vector<std::string> peers_without_notices() const;
 
  private:
   struct Link {
-    bool reads_notices = false;
     bool notices_due = true;
     bool has_reported = false;
     std::vector<peer::Fault> faults = {};  ///< as the peer has reported them

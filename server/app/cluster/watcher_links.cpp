@@ -19,14 +19,13 @@ std::vector<NodeWatchers> WatcherLinks::nodes_with_watchers() const {
   std::vector<NodeWatchers> out;
   const std::vector<core::PeerView> known = registry_.peers_now();
   for (const core::PeerView& peer : known)
-    if (const auto link = lists_watchers_.find(peer.origin); link != lists_watchers_.end())
-      out.push_back({peer.origin, peer.address, link->second ? State::no_answer : State::earlier_release});
+    if (linked_.contains(peer.origin)) out.push_back({peer.origin, peer.address, State::no_answer});
   // A node without a data directory returns under a new id.
   const auto add_unreachable = [&](const std::string& address) {
     if (std::ranges::count(out, address, &NodeWatchers::address) == 0) out.push_back({{}, address, State::unreachable});
   };
   for (const core::PeerView& peer : known)
-    if (!lists_watchers_.contains(peer.origin) && peer.reach != core::Reach::left) add_unreachable(peer.address);
+    if (!linked_.contains(peer.origin) && peer.reach != core::Reach::left) add_unreachable(peer.address);
   if (known.size() >= list_.expected()) return out;
   // Some nodes of the list have never been reached.
   for (const net::PeerAddressStatus& address : peers_.status().addresses) {

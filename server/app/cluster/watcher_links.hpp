@@ -1,7 +1,7 @@
 #pragma once
 
 #include <functional>
-#include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -18,8 +18,8 @@ class WatcherLinks {
   WatcherLinks(net::Peers& peers, const PeerList& list, const RegistryLoop& registry)
       : peers_(peers), list_(list), registry_(registry) {}
 
-  void link_up(const model::Origin& peer, bool lists_watchers) { lists_watchers_[peer] = lists_watchers; }
-  void link_down(const model::Origin& peer) { lists_watchers_.erase(peer); }
+  void link_up(const model::Origin& peer) { linked_.insert(peer); }
+  void link_down(const model::Origin& peer) { linked_.erase(peer); }
 
   /// The other nodes that may have watchers, and whether they can be asked: see WatcherCensus::Sources.
   std::vector<NodeWatchers> nodes_with_watchers() const;
@@ -35,7 +35,7 @@ class WatcherLinks {
   net::Peers& peers_;
   const PeerList& list_;
   const RegistryLoop& registry_;
-  std::map<model::Origin, bool> lists_watchers_;  ///< for each linked peer
+  std::set<model::Origin> linked_;
   WatchersReceiver receive_watchers_;
 };
 

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::array<std::string_view, 3> watch_kind_names{"stream", "long_poll", "poll"};
 constexpr std::array<std::string_view, 3> watch_via_names{"service", "vip", "all"};
-constexpr std::array<std::string_view, 3> missing_reasons{"no_answer", "unreachable", "earlier_release"};
+constexpr std::array<std::string_view, 2> missing_reasons{"no_answer", "unreachable"};
 
 struct RowAtNode {
   const peer::WatcherRow* row;
@@ -88,7 +88,7 @@ api::v1::CollectedCalls collected_calls(const std::vector<NodeWatchers>& nodes) 
   api::v1::CollectedCalls out;
   for (const NodeWatchers& node : nodes) {
     if (!node.watchers.calls) {
-      const State state = node.state == State::answered ? State::earlier_release : node.state;
+      const State state = node.state == State::answered ? State::no_answer : node.state;
       out.missing_nodes.push_back({node.address, missing_reasons.at(static_cast<std::size_t>(state))});
       continue;
     }

@@ -12,7 +12,7 @@ namespace muster::app {
 
 /// The part of one node in GET /v1/watchers.
 struct NodeWatchers {
-  enum class State : std::uint8_t { no_answer, unreachable, earlier_release, answered };
+  enum class State : std::uint8_t { no_answer, unreachable, answered };
 
   model::Origin origin = {};
   std::string address = {};

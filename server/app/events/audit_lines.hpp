@@ -9,7 +9,7 @@
 #include "server/core/values/command.hpp"
 #include "server/net/peers/peers.hpp"
 
-// The lines of the audit log: one JSON object each. docs/security.md describes the fields.
+// The lines of the audit log: one JSON object each. docs/reference/audit-log.md describes the fields.
 namespace muster::app {
 
 /// Whether the audit log records this command. It leaves out reads and heartbeats.

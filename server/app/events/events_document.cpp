@@ -95,7 +95,7 @@ bool skips_events(const EventSearch& search, const EventCoverage& coverage, std:
 }
 
 /// The value for `before` that goes on with a search backwards; 0 if there is none. A search that got nowhere has none,
-/// since the readers of 0.5.0 would repeat it for ever.
+/// since a reader might repeat it for ever.
 std::uint64_t previous_of(const EventSearch& search, const EventCoverage& coverage, std::uint64_t cut_at) {
   if (!coverage.partial) return cut_at;
   return search.unread().last < search.range().last ? search.unread().last + 1 : 0;

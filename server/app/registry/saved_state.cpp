@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "proto/peer/decode.hpp"
-#include "proto/peer/dialect.hpp"
 #include "proto/peer/encode.hpp"
 #include "server/app/registry/known_ports_file.hpp"
 #include "server/app/settings/settings_map.hpp"
@@ -35,16 +34,15 @@ constexpr char floors_chunk = 'F';
 constexpr char records_chunk = 'R';
 constexpr char removed_by_chunk = 'B';   ///< who requested the removals in the records chunk before it
 constexpr char unreachable_chunk = 'U';  ///< which records in the records chunk before it are unreachable
-/// What release a966ca7 cannot read, and skips in this chunk: records with keys that it refuses, and extensions. The
-/// chunk is a peer::Repair message, so it refers to no other chunk, and can grow as messages do.
+/// The extensions of the records before it. Up to 0.7.0, it also has whole records with unusual keys. The chunk is a
+/// peer::Repair message, so it refers to no other chunk, and can grow as messages do.
 constexpr char later_chunk = 'L';
-constexpr char notices_chunk = 'N';  ///< a peer::Notices message with the retirements; earlier releases skip it
-constexpr char ports_chunk = 'P';    ///< known ports, only in backups; 0.5.0 and earlier releases skip it
-/// SavedRetirements::listed_ms as a decimal number. 0.6.0 and earlier releases neither read nor write this chunk.
+constexpr char notices_chunk = 'N';  ///< a peer::Notices message with the retirements
+constexpr char ports_chunk = 'P';    ///< known ports, only in backups
+/// SavedRetirements::listed_ms as a decimal number. Files of 0.6.0 and earlier lack this chunk.
 /// Without it, the reader falls back on the file's modification time, which is less exact.
 constexpr char retirements_time_chunk = 'T';
 constexpr std::size_t ports_per_chunk = 16'384;
-constexpr peer::Dialect records_dialect = peer::Dialect::unicode_services;
 constexpr std::size_t records_per_chunk = 256;
 constexpr core::WallMs clock_setback_min_ms = 1'000;  ///< file systems round their times
 
@@ -168,17 +166,13 @@ class ChunkWriter {
   explicit ChunkWriter(store::SnapshotOutput& file) : file_(file) {}
 
   bool add(const core::EntryPtr& entry) {
-    if (!peer::reads_key(records_dialect, *entry->service, entry->id)) {
-      later_.push_back({entry->key(), entry->record});
-    } else {
-      records_.push_back({entry->key(), entry->record});
-      if (entry->record.extensions) {
-        later_.push_back({entry->key(), {}});
-        later_.back().record.extensions = entry->record.extensions;
-      }
+    records_.push_back({entry->key(), entry->record});
+    if (entry->record.extensions) {
+      later_.push_back({entry->key(), {}});
+      later_.back().record.extensions = entry->record.extensions;
     }
     bytes_ += core::bytes_of(entry->record);
-    const bool has_room = std::max(records_.size(), later_.size()) < records_per_chunk;
+    const bool has_room = records_.size() < records_per_chunk;
     return (has_room && bytes_ < core::message_bytes_max) || flush();
   }
   bool add(char kind, const std::string& bytes) {

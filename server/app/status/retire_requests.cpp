@@ -76,9 +76,8 @@ api::v1::Retired RetireRequests::retire(peer::RetiredKind kind, std::string name
   if (audit_) audit_->add_retirement(noun, name, caller, facts.now_ms);
   std::string text;
   muster::v1::JsonWriter out(text);
-  out.open_object().text("kind", noun).text("name", name).boolean("known", known).key("earlier_releases").open_array();
-  for (const std::string& address : notices_.peers_without_notices()) out.text(address);
-  out.close_array().close_object();
+  out.open_object().text("kind", noun).text("name", name).boolean("known", known);
+  out.key("earlier_releases").open_array().close_array().close_object();
   return api::v1::Retirement{std::move(text),
                              core::command_to_store(core::key_of_retirement(kind, name), facts.now_ms)};
 }

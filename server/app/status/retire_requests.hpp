@@ -15,13 +15,12 @@ class RetireRequests {
  public:
   /// The references must outlive this object.
   RetireRequests(const NodeStatus& status, Alerts& alerts, Retirements& retirements, const RegistryLoop& registry,
-                 const EventLog& events, const NoticeExchange& notices, std::optional<Audit>& audit, Log& log)
+                 const EventLog& events, std::optional<Audit>& audit, Log& log)
       : status_(status),
         alerts_(alerts),
         retirements_(retirements),
         registry_(registry),
         events_(events),
-        notices_(notices),
         audit_(audit),
         log_(log) {}
 
@@ -36,7 +35,6 @@ class RetireRequests {
   Retirements& retirements_;
   const RegistryLoop& registry_;
   const EventLog& events_;
-  const NoticeExchange& notices_;
   std::optional<Audit>& audit_;
   Log& log_;
 };

@@ -34,13 +34,8 @@ class HybridClock {
   /// Call it when this node's own clock has reached this value, in this boot or in an earlier one.
   void own(std::uint64_t clock) { own_ = std::max(own_, std::min(clock, clock_last)); }
   /// The limit for clocks of other nodes. Greater ones are refused.
-  std::uint64_t far_limit() const { return std::min(own_ + clock_at(100 * 365 * ahead_max_ms), clock_last); }
-  /// The limit that 0.2.0 and earlier have. It applies while such a node is a member, which would refuse every node
-  /// that follows a clock beyond it.
-  std::uint64_t limit() const { return std::min(std::max(own_, kept_) + clock_at(ahead_max_ms), clock_last); }
-  static constexpr WallMs ahead_max_ms = 86'400'000;
-  /// Call it while far_limit() applies, so that limit() will not refuse what all nodes follow already.
-  void keep_lead() { kept_ = last_; }
+  std::uint64_t limit() const { return std::min(own_ + clock_at(100 * 365 * day_ms), clock_last); }
+  static constexpr WallMs day_ms = 86'400'000;
 
   /// Ahead of the wall clock, this clock runs at half speed. So later writes still win over earlier ones on the other
   /// side of a split, and the wall clock catches up in the end.
@@ -72,12 +67,11 @@ class HybridClock {
  private:
   static constexpr unsigned counter_bits = 16;
   static constexpr std::uint64_t clock_last = model::clock_max - 1;
-  static constexpr WallMs wall_ms_max = static_cast<WallMs>(model::clock_max >> counter_bits) - 365 * ahead_max_ms;
+  static constexpr WallMs wall_ms_max = static_cast<WallMs>(model::clock_max >> counter_bits) - 365 * day_ms;
 
   model::Origin origin_;
   std::uint64_t last_ = 0;
   std::uint64_t own_ = 0;
-  std::uint64_t kept_ = 0;
   std::optional<Now> passed_;
 };
 

@@ -72,7 +72,6 @@ class Catalog {
 
   NameHash name_hash() const { return {seed_}; }
   const ContentTree& tree() const { return tree_; }
-  void track(Dialect dialect) { tree_.track(dialect); }  ///< see ContentTree::track()
   std::size_t live() const { return live_; }
   /// The sum of memory_of() the live instances, and of the memory of their services, VIP addresses, zones and checks.
   std::size_t live_bytes() const { return live_bytes_; }

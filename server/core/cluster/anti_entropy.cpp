@@ -77,18 +77,16 @@ void AntiEntropy::receive(const model::Origin& peer, const peer::DigestAsk& mess
       !std::all_of(message.places.begin(), message.places.end(), valid))
     return;
   const ContentTree& tree = store_->tree();
-  const Dialect dialect = membership_.dialect(peer);
   if (message.level == ContentTree::levels) {
     peer::LeafDigests answer{message.run, message.places, {}};
     for (const std::uint32_t place : message.places)
-      for (const Slot* slot : tree.leaf(place))
-        if (const auto digest = tree.digest(*slot, dialect)) answer.records.emplace_back(slot->key_hash, *digest);
+      for (const Slot* slot : tree.leaf(place)) answer.records.emplace_back(slot->key_hash, slot->digest);
     outbox_.send(peer, std::move(answer));
     return;
   }
   peer::Digests answer{message.run, message.level, message.places, {}};
   for (const std::uint32_t place : message.places)
-    for (const std::uint64_t sum : tree.sums(message.level, place, dialect)) answer.sums.push_back(sum);
+    for (const std::uint64_t sum : tree.sums(message.level, place)) answer.sums.push_back(sum);
   outbox_.send(peer, std::move(answer));
 }
 
@@ -103,7 +101,7 @@ void AntiEntropy::receive(const model::Origin& peer, const peer::Digests& messag
     return;
   const auto below = static_cast<std::uint8_t>(message.level + 1);
   for (std::size_t i = 0; i < message.places.size(); ++i) {
-    const auto ours = store_->tree().sums(message.level, message.places[i], membership_.dialect(peer));
+    const auto ours = store_->tree().sums(message.level, message.places[i]);
     for (std::size_t part = 0; part < ContentTree::parts; ++part)
       if (ours[part] != message.sums[i * ContentTree::parts + part])
         run_->open.push_front({below, static_cast<std::uint32_t>(message.places[i] * ContentTree::parts + part)});
@@ -132,8 +130,7 @@ void AntiEntropy::compare_leaf(std::uint32_t place, const std::map<std::uint64_t
   const Membership::Member* peer = membership_.find(run_->peer);
   for (const Slot* slot : store_->tree().leaf(place)) {
     const auto same = theirs.find(slot->key_hash);
-    const auto digest = store_->tree().digest(*slot, membership_.dialect(run_->peer));
-    if (!digest || (same != theirs.end() && same->second == *digest)) continue;
+    if (same != theirs.end() && same->second == slot->digest) continue;
     // A write that the peer lacks is on its way, unless this node has restored it without its predecessors.
     const auto unknown = peer ? lacking(slot->entry->record, peer->known) : std::nullopt;
     if (unknown && !lacking(*unknown, store_->replicated())) continue;

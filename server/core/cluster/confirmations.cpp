@@ -4,11 +4,11 @@
 
 namespace muster::core {
 
-void Confirmations::await(RequestId id, Outcome outcome, Key key) {
+void Confirmations::await(RequestId id, Outcome outcome) {
   const std::uint64_t clock = replication_.written_until();
   outcome.asked_a_peer = true;
   outbox_.send_all(Changes{self_, clock, clock, true, {}});
-  waiting_.push_back({{id, std::move(outcome)}, clock, time_.awake() + confirmation_patience, std::move(key)});
+  waiting_.push_back({{id, std::move(outcome)}, clock, time_.awake() + confirmation_patience});
 }
 
 /// A command that only renewed a record of another node is confirmed once the peer knows the write of that node, too.
@@ -21,7 +21,6 @@ std::vector<Reply> Confirmations::receive(const model::Origin& peer, const peer:
   has.raise(message.origin, message.to);
   const auto still_waits = [&](const Waiting& waits) {
     const EntryPtr& entry = waits.reply.outcome.state.entry;
-    if (!peer::reads_key(member->dialect, waits.key.service, waits.key.id)) return true;  // it was withheld
     return waits.clock > message.to || (entry && lacking(entry->record, has));
   };
   for (auto waits = waiting_.begin(); waits != waiting_.end();) {

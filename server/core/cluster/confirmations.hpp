@@ -22,8 +22,7 @@ class Confirmations {
       : self_(self), time_(time), membership_(membership), replication_(replication), outbox_(outbox) {}
 
   /// Asks all peers to confirm the writes of this node. Call it right after the command was executed.
-  /// `key` is that of the command, if it has one.
-  void await(RequestId id, Outcome outcome, Key key = {});
+  void await(RequestId id, Outcome outcome);
   /// Call it when a peer reports which writes it has applied. Returns the replies that are now confirmed.
   std::vector<Reply> receive(const model::Origin& peer, const peer::Applied& message);
   /// Returns the replies that have waited too long.
@@ -36,7 +35,6 @@ class Confirmations {
     Reply reply;
     std::uint64_t clock;  ///< the clock of the last write that the command made
     Monotonic deadline;
-    Key key;
   };
 
   model::Origin self_;

@@ -97,8 +97,7 @@ bool Knowledge::known_by_all(const model::Origin& origin, std::uint64_t clock, M
   return std::all_of(members.begin(), members.end(), [&](const auto& item) {
     const Membership::Member& member = item.second;
     const std::uint64_t its_clock = member.known.at(origin);
-    if (!member.linked && member.tick == 0) return true;                // it has never reported anything
-    if (member.dialect == peer::Dialect::ascii_services) return false;  // it takes a merged entry for one boot
+    if (!member.linked && member.tick == 0) return true;  // it has never reported anything
     return member.linked && member.known_complete && now - member.last_beacon <= Membership::silence_max &&
            (its_clock == clock || its_clock == model::VersionVector::settled);
   });

@@ -50,8 +50,7 @@ Membership::Member& Membership::member(const model::Origin& origin, Monotonic no
   return member;
 }
 
-void Membership::up(const model::Origin& peer, bool lasting, Monotonic now, peer::Dialect dialect,
-                    bool reads_port_notes) {
+void Membership::up(const model::Origin& peer, bool lasting, Monotonic now) {
   // An older link to the same node is from an earlier boot, which has ended.
   std::erase_if(links_, [&peer](const auto& item) { return item.first.node == peer.node; });
   const bool is_first = !members_.contains(peer.node);
@@ -59,8 +58,6 @@ void Membership::up(const model::Origin& peer, bool lasting, Monotonic now, peer
   Member& up = member(peer, now);
   up.lasting = lasting;
   if (!(up.origin == peer)) return;  // a newer boot of this node is already known
-  up.dialect = dialect;
-  up.reads_port_notes = reads_port_notes;
   up.linked = true;
   up.linked_at = now;
   up.left = up.closed_link = false;
@@ -110,7 +107,6 @@ Membership::Member* Membership::apply(const model::Origin& peer, const peer::Bea
   from.ready = beacon.ready;
   if (!from.refill) from.first_boot_known = first_boot_in(beacon.known, peer.boot);
   from.refill = beacon.notes ? beacon.notes->refill : peer::RefillPhase::complete;
-  from.sends_notes = from.sends_notes || beacon.notes;
   from.content = beacon.content;
   from.leases = beacon.leases;
   from.known_before = from.known;
@@ -157,9 +153,8 @@ peer::Beacon Membership::beacon(const model::Origin& to, Link& link, const OwnSt
     out.known.raise(origin, clock);
   }
   link.sent.raise(out.known);
-  const OwnState::Sums sums = own.sums(dialect(to));
-  out.content = sums.content;
-  out.leases = sums.leases;
+  out.content = own.content;
+  out.leases = own.leases;
   for (const auto& [node, member] : members_)
     if (node != to.node && member.tick != 0 && now - member.last_message <= silence_max)
       out.relayed.emplace_back(member.origin, member.tick);
@@ -210,11 +205,6 @@ const Membership::Member* Membership::find(const model::Origin& peer) const {
   return place != members_.end() && place->second.origin == peer ? &place->second : nullptr;
 }
 
-peer::Dialect Membership::dialect(const model::Origin& peer) const {
-  const Member* member = find(peer);
-  return member ? member->dialect : peer::Dialect::extensible;
-}
-
 void Membership::confirm(const model::Origin& peer, Monotonic since) {
   const auto place = members_.find(peer.node);
   if (place == members_.end() || !(place->second.origin == peer)) return;
@@ -231,11 +221,6 @@ Monotonic Membership::confirmed(const model::Origin& home) const {
 bool Membership::is_reachable(std::uint64_t node, Monotonic now) const {
   const auto place = members_.find(node);
   return place != members_.end() && (now - place->second.last_message <= silence_max);
-}
-
-bool Membership::all_read_port_notes(std::size_t expected) const {
-  return std::ranges::all_of(
-      members_, [&](const auto& item) { return item.second.reads_port_notes || retired(item.second, expected); });
 }
 
 bool Membership::all_have_ended() const {

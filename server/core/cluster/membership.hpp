@@ -1,12 +1,10 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <optional>
 #include <vector>
 
-#include "proto/peer/dialect.hpp"
 #include "proto/peer/message.hpp"
 #include "server/core/base/outbox.hpp"
 #include "server/core/base/time.hpp"
@@ -15,13 +13,9 @@ namespace muster::core {
 
 /// What a node reports about itself in its beacons.
 struct OwnState {
-  struct Sums {
-    std::uint64_t content = 0;  ///< the root of the digest tree
-    peer::HomeLeases leases;
-  };
-
   const model::VersionVector& known;
-  std::function<Sums(peer::Dialect)> sums;  ///< of the records that a peer of this dialect gets
+  std::uint64_t content = 0;  ///< the root of the digest tree
+  peer::HomeLeases leases;
   bool ready = false;
   peer::BeaconNotes notes = {};
 };
@@ -55,8 +49,6 @@ class Membership {
   struct Member {
     model::Origin origin;  ///< its latest boot
     bool lasting = true;   ///< it has a data directory, so it keeps its id when it restarts
-    peer::Dialect dialect = peer::Dialect::extensible;  ///< what it can read, if it has been linked
-    bool reads_port_notes = true;                       ///< by its last link; see peer::port_notes_capability
     bool linked = false;
     bool left = false;         ///< it announced that it shuts down
     bool closed_link = false;  ///< its link ended while it was sending, as when its process ends
@@ -80,7 +72,6 @@ class Membership {
     /// From its last beacon. Empty before the first.
     std::optional<peer::RefillPhase> refill;
     std::uint64_t first_boot_known = UINT64_MAX;  ///< the earliest of any node, at its first beacon
-    bool sends_notes = false;                     ///< false for 0.2.0 and earlier
 
     /// How long the node is remembered while it is away.
     Monotonic memory() const { return lasting ? member_memory : passing_member_memory; }
@@ -88,8 +79,7 @@ class Membership {
 
   Membership(model::Origin self, Outbox& outbox) : self_(self), outbox_(outbox) {}
 
-  void up(const model::Origin& peer, bool lasting, Monotonic now, peer::Dialect dialect = peer::Dialect::extensible,
-          bool reads_port_notes = true);
+  void up(const model::Origin& peer, bool lasting, Monotonic now);
   void down(const model::Origin& peer, bool left = false, Monotonic now = Monotonic::max());
   /// Applies what a beacon reports about its sender, and the ticks that it relays. Returns the sender, or null if it
   /// has no link or the beacon is old.
@@ -114,8 +104,6 @@ class Membership {
   std::size_t linked() const { return links_.size(); }
   /// Null if the node is unknown, or if another boot is its latest.
   const Member* find(const model::Origin& peer) const;
-  /// The dialect of a peer. That of this node if the peer is unknown.
-  peer::Dialect dialect(const model::Origin& peer) const;
   const std::map<std::uint64_t, Member>& members() const { return members_; }
   /// When a beacon of this boot last renewed its leases. Zero if none ever did.
   Monotonic confirmed(const model::Origin& home) const;
@@ -126,8 +114,6 @@ class Membership {
   bool retired(const Member& member, std::size_t expected) const {
     return member.left && !member.linked && links_.size() >= expected;
   }
-  /// False if a member lacks that capability, even while it is away. Retired members do not count.
-  bool all_read_port_notes(std::size_t expected) const;
   /// A node with a data directory counts as a member for this long after its last message, even if the list does not
   /// name it.
   static constexpr Monotonic presence_memory{std::chrono::minutes(15)};

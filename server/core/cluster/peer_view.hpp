@@ -24,7 +24,6 @@ struct PeerView {
   std::uint64_t lacking = 0;  ///< number of origins whose writes are known to it but not all here
   std::uint64_t leases = 0;   ///< number of leases of which it is the home node, as it reports
   Monotonic last_message{0};
-  Withheld withheld;                     ///< `equal` leaves these out
   std::optional<Comparison> comparison;  ///< the last comparison; `at` is the time since then
   /// As its last beacon has said.
   std::optional<peer::RefillPhase> refill = {};

@@ -26,8 +26,6 @@ constexpr std::size_t waiting_max = 4096;            ///< the most changes of on
 constexpr std::size_t waiting_bytes_max = 64 << 20;  ///< the limit for the waiting changes of all origins together
 /// After this time, all writes that any peer has were pulled. Those still missing were lost with their node.
 constexpr Monotonic gap_patience{30'000'000};
-/// After the link to a peer of an earlier release has come up, links to later ones have this long to follow.
-constexpr Monotonic later_peers_patience{1'000'000};
 
 /// Whether, for some node, its newest write in `own` is over ten seconds later than its newest one in `theirs`. A peer
 /// whose link is only busy usually lags by less.
@@ -150,7 +148,6 @@ void Replication::up(const model::Origin& peer, Monotonic now) {
   std::erase_if(merged_, [&peer](const auto& item) { return item.node == peer.node; });
   std::erase_if(patience_, [&peer](const auto& item) { return item.first.node == peer.node; });
   if (asked_ && asked_->peer.node == peer.node) asked_.reset();
-  if (membership_.dialect(peer) != peer::Dialect::extensible) earlier_peers_wait_until_ = now + later_peers_patience;
   if (!asked_) pull_from(peer, now);
 }
 
@@ -235,22 +232,7 @@ std::size_t Replication::waiting() const {
   return sum;
 }
 
-/// A peer of an earlier release counts writes as known that were withheld from it. After a pull from it, this node
-/// would do so too, and lack them until a comparison. So peers of later releases come first, unless they fail to
-/// answer.
-bool Replication::may_pull_from(const model::Origin& peer, Monotonic now) const {
-  const peer::Dialect dialect = membership_.dialect(peer);
-  if (dialect == peer::Dialect::extensible) return true;
-  const auto& members = membership_.members();
-  return now >= earlier_peers_wait_until_ && std::none_of(members.begin(), members.end(), [&](const auto& item) {
-           const Membership::Member& other = item.second;
-           return other.linked && other.dialect > dialect && patience_with(other.origin) <= patience_with(peer) &&
-                  knowledge_.is_behind(other);
-         });
-}
-
 void Replication::pull_from(const model::Origin& peer, Monotonic now) {
-  if (!may_pull_from(peer, now)) return;  // compare() tries again
   asked_ = Asked{peer, ++pulls_, 0, now, now, known(), {}, false, {}};
   outbox_.send(peer, Pull{asked_->pull, known().parts(model::vector_entries_per_message).front()});
 }

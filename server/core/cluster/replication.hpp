@@ -162,7 +162,6 @@ class Replication {
   void receive_chunk(const model::Origin& peer, const StateChunk& chunk, Monotonic now);
   void apply_head(const model::Origin& peer, const StateChunk::Head& head);
   Monotonic patience_with(const model::Origin& peer) const;
-  bool may_pull_from(const model::Origin& peer, Monotonic now) const;
   void pull_from(const model::Origin& peer, Monotonic now);
   void send_chunk(const model::Origin& peer);
   bool apply_in_order(const Changes& changes);
@@ -177,8 +176,7 @@ class Replication {
   Knowledge knowledge_;
   Monotonic began_;
   Monotonic progressed_;
-  Monotonic earlier_peers_wait_until_{0};  ///< see may_pull_from()
-  std::uint64_t written_ = 0;              ///< the clock of the last write of this node
+  std::uint64_t written_ = 0;  ///< the clock of the last write of this node
   std::uint64_t pulls_ = 0;
   std::optional<Asked> asked_;
   VersionVector transferred_;                    ///< the latest writes in transfers, until known() covers them

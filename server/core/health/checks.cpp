@@ -32,10 +32,6 @@ std::optional<Outcome> Checks::refusal(const Register& command, const Slot* slot
     return refused_check(CheckRefusal::earlier_release, names_.name(settings_.origin.node));
   if (!is_known && states_.size() >= settings_.limits.checked_instances)
     return Outcome{.result = Result::limit_reached, .limit = "limits.checked_instances"};
-  if (is_known && *slot->entry->record.registration->payload == *command.payload) return std::nullopt;
-  for (const model::Origin& peer : without_checks_)
-    if (membership_.is_reachable(peer.node, time_.running()))
-      return refused_check(CheckRefusal::earlier_release, names_.name(peer.node));
   return std::nullopt;
 }
 
@@ -92,10 +88,9 @@ void Checks::end(Slot& slot) {
 }
 
 /// A node that was cut off may be wrong about who is silent, so those are checked again.
-void Checks::up(const model::Origin& peer, bool runs_checks) {
+void Checks::up(const model::Origin& peer) {
   link_came_up_ = time_.running();
-  if (!runs_checks) without_checks_.insert(peer);
-  if (const Membership::Member* member = membership_.find(peer); runs_checks && member != nullptr && !member->ready) {
+  if (const Membership::Member* member = membership_.find(peer); member != nullptr && !member->ready) {
     starting_.insert(peer);
     tell_of_silence(peer);
   }
@@ -211,9 +206,7 @@ void Checks::begin_round(const Key& key, State& state, std::vector<model::Origin
 std::vector<model::Origin> Checks::candidates() const {
   std::vector<model::Origin> out;
   for (const auto& [node, member] : membership_.members())
-    if (member.linked && member.ready && !without_checks_.contains(member.origin) &&
-        membership_.is_reachable(node, time_.running()))
-      out.push_back(member.origin);
+    if (member.linked && member.ready && membership_.is_reachable(node, time_.running())) out.push_back(member.origin);
   return out;
 }
 

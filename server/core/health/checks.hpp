@@ -75,8 +75,8 @@ class Checks {
   /// Lets TTLs run out, and returns the instances to remove. Call it only while leases may expire.
   std::vector<Slot*> review(bool ready);
 
-  void up(const model::Origin& peer, bool runs_checks);
-  void down(const model::Origin& peer) { without_checks_.erase(peer), starting_.erase(peer); }
+  void up(const model::Origin& peer);
+  void down(const model::Origin& peer) { starting_.erase(peer); }
   void receive(const model::Origin& peer, const peer::CheckNotes& message);
   void receive(Checked checked);
   /// `ready` is false while the node starts.
@@ -224,8 +224,7 @@ class Checks {
   std::map<Key, State*> with_timers_;        ///< at least those that have a TTL, or await their removal
   std::map<Key, const State*> last_silent_;  ///< at least those whose last result is silence
   std::set<std::pair<Monotonic, Key>> due_;
-  std::set<model::Origin> without_checks_;  ///< linked peers of earlier releases
-  std::set<model::Origin> starting_;        ///< linked peers that are not ready yet
+  std::set<model::Origin> starting_;  ///< linked peers that are not ready yet
   std::map<Key, peer::CheckNote> to_tell_;
   std::map<std::pair<Key, std::uint64_t>, bool> reports_to_tell_;  ///< by Ttl::id: whether it came directly
   Monotonic out_of_touch_at_{0};                                   ///< when this node was last isolated, or not ready

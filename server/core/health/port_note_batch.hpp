@@ -34,7 +34,7 @@ class PortNoteBatch {
 
  private:
   void send_copy(const Membership::Member& member) {
-    if (!member.linked || !member.reads_port_notes) return;
+    if (!member.linked) return;
     for (auto& part : in_parts(notes_)) outbox_.send(member.origin, peer::PortNotes{std::move(part)});
   }
 

@@ -47,7 +47,7 @@ bool is_hidden(const Slot& slot) {
 bool SilentHosts::is_enabled() const {
   const SelfPreservationSettings& preservation = settings_.self_preservation;
   return settings_.crash_detection.enabled && settings_.crash_detection.silence.count() > 0 && preservation.enabled &&
-         preservation.floor_percent < 100 && membership_.all_read_port_notes(settings_.peers);
+         preservation.floor_percent < 100;
 }
 
 // --- signals

@@ -77,12 +77,12 @@ void Successors::await_heartbeat(const Slot& slot, WallMs newcomer_ms, WallMs fa
   Unheard& unheard = unheard_[slot.key_hash];
   newcomer_ms = std::max(newcomer_ms, unheard.newcomer_ms);
   if (std::max(newcomer_ms, failed_ms) > unheard.since_ms)
-    unheard = {std::max(newcomer_ms, failed_ms), 0, time_.monotonic(), time_.running()};
+    unheard = {std::max(newcomer_ms, failed_ms), 0, time_.monotonic()};
   unheard.newcomer_ms = newcomer_ms;
 }
 
 /// Returns false once the record shows the awaited heartbeat.
-bool Successors::review_lease(Slot& slot, Unheard& unheard) {
+bool Successors::review_lease(Slot& slot, const Unheard& unheard) {
   if (is_checked(slot.entry->record) || last_heard_ms(slot.entry->record) >= unheard.since_ms) return false;
   if (has_renewed(slot, unheard)) {
     records_.write_quietly(
@@ -93,21 +93,12 @@ bool Successors::review_lease(Slot& slot, Unheard& unheard) {
   return true;
 }
 
-bool Successors::has_renewed(const Slot& slot, Unheard& unheard) const {
-  const Record& record = slot.entry->record;
-  if (leases_.is_home(slot)) {
-    const WallMs renewed_ms = time_.wall_ms() - (time_.monotonic() - slot.lease.renewed_here()).count() / 1000;
-    // The last comparison holds even if the newcomer's node has a clock that is ahead.
-    return leases_.has_renewed_since_start(slot) &&
-           (renewed_ms >= unheard.since_ms || slot.lease.renewed_here() > unheard.known_at);
-  }
-  // A home node of 0.4.0 notes no heartbeats. But without one, it would report the lease as late within this time.
-  const Monotonic time_to_be_late =
-      2 * std::chrono::seconds(record.registration->lease.interval_s) + Membership::silence_max;
-  if (slot.is_overdue() || !membership_.linked(record.home.node) ||
-      time_.running() - membership_.confirmed(record.home.node) > Membership::silence_max)
-    unheard.last_doubt = time_.running();
-  return time_.running() - unheard.last_doubt > time_to_be_late;
+/// Only the home node sees heartbeats. It notes them in the record for the others.
+bool Successors::has_renewed(const Slot& slot, const Unheard& unheard) const {
+  if (!leases_.is_home(slot) || !leases_.has_renewed_since_start(slot)) return false;
+  const WallMs renewed_ms = time_.wall_ms() - (time_.monotonic() - slot.lease.renewed_here()).count() / 1000;
+  // The last comparison holds even if the newcomer's node has a clock that is ahead.
+  return renewed_ms >= unheard.since_ms || slot.lease.renewed_here() > unheard.known_at;
 }
 
 void Successors::judge_lease(Slot& slot) {

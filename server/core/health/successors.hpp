@@ -48,17 +48,16 @@ class Successors {
   /// About a lease whose record shows no heartbeat since a newcomer has appeared at its port, or since it has failed.
   struct Unheard {
     WallMs since_ms = 0;
-    WallMs newcomer_ms = 0;   ///< when the newest instance appeared there; 0 if none has
-    Monotonic known_at{0};    ///< when this node learned of `since_ms`, on the scale of Slot::renewed_here
-    Monotonic last_doubt{0};  ///< the last running time at which the home node was silent, or the lease overdue
+    WallMs newcomer_ms = 0;  ///< when the newest instance appeared there; 0 if none has
+    Monotonic known_at{0};   ///< when this node learned of `since_ms`, on the scale of Slot::renewed_here
   };
   using SuccessorsByInstance = std::map<std::uint64_t, std::uint64_t>;  ///< both are a Slot::key_hash
 
   void examine(const std::vector<Slot*>& at_one_port);
   void write_own_address(Slot& slot);
   void await_heartbeat(const Slot& slot, WallMs newcomer_ms, WallMs failed_ms);
-  bool review_lease(Slot& slot, Unheard& unheard);
-  bool has_renewed(const Slot& slot, Unheard& unheard) const;
+  bool review_lease(Slot& slot, const Unheard& unheard);
+  bool has_renewed(const Slot& slot, const Unheard& unheard) const;
   bool would_hear_heartbeats(const Slot& slot) const;
   void review_suspected(SuccessorsByInstance& of_one_service);
 

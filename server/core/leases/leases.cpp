@@ -180,8 +180,8 @@ bool Leases::is_hidden_for_closed_port(const Slot& slot) {
 bool Leases::awaits_word_of_home(const Slot& slot) const {
   if (!is_hidden_for_closed_port(slot)) return false;
   const Membership::Member* home = membership_.find(slot.entry->record.home.node);
-  return home != nullptr && home->linked && home->reads_port_notes &&
-         time_.running() - home->confirmed <= Membership::silence_max && !states_.reported(slot) &&
+  return home != nullptr && home->linked && time_.running() - home->confirmed <= Membership::silence_max &&
+         !states_.reported(slot) &&
          time_.running() <= home->returned + late_after(slot.entry->record.registration->lease);
 }
 

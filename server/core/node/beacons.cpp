@@ -1,7 +1,5 @@
 #include "server/core/node/beacons.hpp"
 
-#include <algorithm>
-
 #include "server/core/base/rules.hpp"
 
 namespace muster::core {
@@ -13,11 +11,8 @@ constexpr unsigned content_mismatches_max = 2;
 }  // namespace
 
 OwnState Beacons::own_state() const {
-  const auto sums = [this](Dialect dialect) {
-    return OwnState::Sums{records_.catalog().tree().root(dialect),
-                          records_.catalog().tree().leases_at(settings_.origin, dialect)};
-  };
-  return {replication_.known(), sums, startup_.ready(), own_notes()};
+  const ContentTree& tree = records_.catalog().tree();
+  return {replication_.known(), tree.root(), tree.leases_at(settings_.origin), startup_.ready(), own_notes()};
 }
 
 void Beacons::apply_beacon(const model::Origin& peer, const peer::Beacon& beacon) {
@@ -29,8 +24,7 @@ void Beacons::apply_beacon(const model::Origin& peer, const peer::Beacon& beacon
   // all writes of the peer are known here, a third node has just moved a lease, or something is wrong. Renewing them
   // could then keep dead instances for ever.
   const bool complete = replication_.known().at(peer) >= member->known.at(peer);
-  const bool matches =
-      records_.catalog().tree().leases_at(peer, member->dialect) == member->leases || !applies(Rule::lease_sums_match);
+  const bool matches = records_.catalog().tree().leases_at(peer) == member->leases || !applies(Rule::lease_sums_match);
   if (complete && matches) {
     if (time_.running() - member->confirmed > Membership::silence_max) {
       member->returned = time_.running();
@@ -42,7 +36,7 @@ void Beacons::apply_beacon(const model::Origin& peer, const peer::Beacon& beacon
     anti_entropy_.compare_soon(peer);
   }
   const bool knows_the_same = member->known_complete && beacon.known_digest == replication_.known().digest();
-  const bool unlike = knows_the_same && beacon.content != records_.catalog().tree().root(member->dialect);
+  const bool unlike = knows_the_same && beacon.content != records_.catalog().tree().root();
   member->content_mismatches = unlike ? member->content_mismatches + 1 : 0;
   if (member->content_mismatches >= content_mismatches_max) anti_entropy_.compare_soon(peer);
 }
@@ -51,11 +45,6 @@ void Beacons::announce_refill(RefillPhase before) {
   if (refill_.phase() == before) return;
   for (const auto& [node, member] : membership_.members())
     if (member.linked) membership_.send_first_beacon(member.origin, own_state(), time_.running());
-}
-
-bool Beacons::has_member_without_notes() const {
-  return std::ranges::any_of(membership_.members(),
-                             [](const auto& item) { return item.second.refill && !item.second.sends_notes; });
 }
 
 peer::BeaconNotes Beacons::own_notes() const {

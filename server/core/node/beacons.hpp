@@ -32,8 +32,6 @@ class Beacons {
   void apply_beacon(const model::Origin& peer, const peer::Beacon& beacon);
   /// Sends a beacon at once if the refill phase has changed, so that peers know it before a client asks them.
   void announce_refill(RefillPhase before);
-  /// Whether a member runs 0.2.0 or earlier.
-  bool has_member_without_notes() const;
 
  private:
   peer::BeaconNotes own_notes() const;

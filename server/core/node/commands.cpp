@@ -421,8 +421,6 @@ Outcome Commands::execute(const SetOverride& command) {
 }
 
 std::optional<Outcome> Commands::refusal_of_owner(const Slot& slot, const std::string& owner) const {
-  if (const auto& earlier = overrides_.earlier_releases(); !earlier.empty())
-    return refused_check(CheckRefusal::earlier_release, names_.name(earlier.begin()->node));
   const OverridesByOwner all = overrides_by_owner(slot.entry->record);
   if (all.contains(owner) || all.size() - all.count("") < drain_owners_max) return std::nullopt;
   return Outcome{.result = Result::limit_reached};

@@ -58,8 +58,7 @@ std::vector<PeerView> PeerReport::peers(Now now) const {
     for (const auto& [origin, clock] : member.known.clocks())
       view.lacking += replication_.known().at(origin) < clock ? 1 : 0;
     view.equal = member.linked && member.known_complete && view.lacks + view.lacking == 0 &&
-                 member.content == records_.catalog().tree().root(member.dialect);
-    view.withheld = withheld_from(member.dialect);
+                 member.content == records_.catalog().tree().root();
     if (const auto last = anti_entropy_.last().find(member.origin); last != anti_entropy_.last().end()) {
       view.comparison = last->second;
       view.comparison->at = running - last->second.at;
@@ -110,18 +109,6 @@ Reach PeerReport::reach_of(const Membership::Member& member, Monotonic running) 
   if (member.linked) return Reach::linked;
   if (member.left) return Reach::left;
   return membership_.is_reachable(member.origin.node, running) ? Reach::relayed : Reach::unreachable;
-}
-
-/// Returns the live instances and orphaned overrides that a peer of this dialect does not get.
-Withheld PeerReport::withheld_from(Dialect dialect) const {
-  if (dialect == Dialect::extensible) return {};
-  Withheld out = records_.catalog().tree().withheld(dialect);
-  for (const auto& [key, slot] : overrides_.orphaned()) {
-    if (peer::reads_key(dialect, key.service, key.id)) continue;
-    ++out.records;
-    if (out.examples.size() < Withheld::examples_max) out.examples.push_back(key);
-  }
-  return out;
 }
 
 std::uint32_t PeerReport::hash_of_reachable() const {

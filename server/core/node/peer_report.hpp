@@ -12,7 +12,6 @@
 #include "server/core/cluster/peer_view.hpp"
 #include "server/core/cluster/replication.hpp"
 #include "server/core/leases/self_preservation.hpp"
-#include "server/core/records/overrides.hpp"
 #include "server/core/records/records.hpp"
 
 namespace muster::core {
@@ -22,14 +21,13 @@ class PeerReport {
  public:
   /// The references must outlive this object.
   PeerReport(const Settings& settings, const RunningTime& time, const Membership& membership,
-             const Replication& replication, const Records& records, const Overrides& overrides,
-             const AntiEntropy& anti_entropy, const NodeNames& names)
+             const Replication& replication, const Records& records, const AntiEntropy& anti_entropy,
+             const NodeNames& names)
       : settings_(settings),
         time_(time),
         membership_(membership),
         replication_(replication),
         records_(records),
-        overrides_(overrides),
         anti_entropy_(anti_entropy),
         names_(names) {}
 
@@ -59,14 +57,12 @@ class PeerReport {
   };
 
   Reach reach_of(const Membership::Member& member, Monotonic running) const;
-  Withheld withheld_from(Dialect dialect) const;
 
   const Settings& settings_;
   const RunningTime& time_;
   const Membership& membership_;
   const Replication& replication_;
   const Records& records_;
-  const Overrides& overrides_;
   const AntiEntropy& anti_entropy_;
   const NodeNames& names_;
   NodeWatch node_watch_;

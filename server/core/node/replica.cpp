@@ -160,7 +160,6 @@ StateCut Replica::ordered_cut() {
 void Replica::begin_full_state(const model::Origin& peer, const VersionVector& floors) {
   ++full_state_.number;
   full_state_.sender = peer;
-  full_state_.dialect = membership_.dialect(peer);
   full_state_.forgotten = 0;
   for (const auto& [origin, clock] : floors.clocks()) full_state_.forgotten = std::max(full_state_.forgotten, clock);
 }
@@ -172,16 +171,14 @@ void Replica::apply_full_state(const KeyedRecord& item, const VersionVector& cov
   if (!found && !news) return;
   Slot& slot = found ? *found : records_.slot(item.key);
   slot.full_state = full_state_.number;
-  const Record kept =
-      keep_unreadable(slot, still_there(slot.entry->record, item.record, cover, deleted_until()).value_or(Record{}));
+  const Record kept = still_there(slot.entry->record, item.record, cover, deleted_until()).value_or(Record{});
   install(slot, kept, news.value_or(Record{}));
 }
 
 void Replica::end_full_state(const VersionVector& cover) {
   if (!applies(Rule::full_state_drops)) return;
   const auto missing = [&](const Slot& slot) {
-    return slot.full_state != full_state_.number && !written_after(slot.entry->record, cover, deleted_until()) &&
-           peer::reads_key(full_state_.dialect, *slot.service->name, slot.entry->id);
+    return slot.full_state != full_state_.number && !written_after(slot.entry->record, cover, deleted_until());
   };
   records_.set_by("node " + names_.name(full_state_.sender.node));
   for (Slot* slot : records_.catalog().slots_where(missing))
@@ -199,7 +196,6 @@ AntiEntropy::Store::Repaired Replica::repair(const KeyedRecord& item) {
   const bool more = !same_writes(merged, item.record);
   if (out.here || more) repaired_at_ = time_.running();
   if (out.here) replication_.note_transferred(item.record);
-  if (out.here && !item.record.registration && override_value(item.record)) got_withheld_override_ = true;
   install(slot, slot.entry->record, item.record);
   const Slot* now = more ? records_.find(item.key) : nullptr;
   if (now) out.more = KeyedRecord{item.key, now->entry->record};
@@ -214,7 +210,6 @@ bool Replica::comparable(const model::Origin& peer) const {
 
 void Replica::compared(const model::Origin& peer, Monotonic since) {
   membership_.confirm(peer, since);
-  if (tree().tracks_earlier_dialect() || got_withheld_override_) send_withheld_overrides(peer);
 }
 
 /// Returns the part of the record that is new here. If this node knows a write but no longer has it, the write was
@@ -228,17 +223,6 @@ std::optional<Record> Replica::unknown_part(const Record& record) const {
 /// it.
 std::uint64_t Replica::deleted_until() const {
   return applies(Rule::absence_explained) ? full_state_.forgotten : model::clock_max;
-}
-
-/// Adds the members that the sender of a full state cannot read to what is left of a record. The sender lacks them
-/// although they were not deleted.
-Record Replica::keep_unreadable(const Slot& slot, Record kept) const {
-  const Record& own = slot.entry->record;
-  if (!kept.registration || !peer::has_later_members(full_state_.dialect, own)) return kept;
-  Record later;
-  later.extensions = own.extensions;
-  if (full_state_.dialect == Dialect::ascii_services) later.unreachable = own.unreachable;
-  return merge(kept, later);
 }
 
 /// Replaces the record of a slot, live or not, with the merge of these two. Removes the slot if nothing is left of it.
@@ -338,19 +322,6 @@ void Replica::apply_removed(Slot& slot, Record record) {
         records_.report_past(slot, slot.entry->record.tombstone->cause());
     }
     lifecycle_.remember_end(slot, settings_.tombstone_retention);
-  }
-}
-
-/// A comparison covers only live records. But the peer may also lack an orphaned override that was withheld from it or
-/// from its source. Or it has the end of one that this node missed in that way, and sends it back.
-void Replica::send_withheld_overrides(const model::Origin& peer) {
-  for (const auto& [key, slot] : overrides_.orphaned()) {
-    const auto reads = [&key = key](Dialect dialect) { return peer::reads_key(dialect, key.service, key.id); };
-    if (!reads(membership_.dialect(peer)) || (reads(Dialect::ascii_services) && reads(Dialect::unicode_services)))
-      continue;
-    Record record;
-    record.override_ = slot->entry->record.override_;
-    outbox_.send(peer, peer::Repair{0, {{key, std::move(record)}}, {}});
   }
 }
 

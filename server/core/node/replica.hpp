@@ -4,7 +4,6 @@
 #include <optional>
 #include <string>
 
-#include "server/core/base/outbox.hpp"
 #include "server/core/base/running_time.hpp"
 #include "server/core/base/settings.hpp"
 #include "server/core/cluster/anti_entropy.hpp"
@@ -25,13 +24,11 @@ namespace muster::core {
 class Replica final : public Replication::Store, public AntiEntropy::Store {
  public:
   /// The references must outlive this object.
-  Replica(const Settings& settings, const RunningTime& time, Outbox& outbox, Membership& membership,
-          Replication& replication, Records& records, Leases& leases, Overrides& overrides,
-          const Tombstones& tombstones, const Startup& startup, const NodeNames& names, Checks& checks,
-          Lifecycle& lifecycle)
+  Replica(const Settings& settings, const RunningTime& time, Membership& membership, Replication& replication,
+          Records& records, Leases& leases, Overrides& overrides, const Tombstones& tombstones, const Startup& startup,
+          const NodeNames& names, Checks& checks, Lifecycle& lifecycle)
       : settings_(settings),
         time_(time),
-        outbox_(outbox),
         membership_(membership),
         replication_(replication),
         records_(records),
@@ -73,16 +70,13 @@ class Replica final : public Replication::Store, public AntiEntropy::Store {
 
   std::optional<Record> unknown_part(const Record& record) const;
   std::uint64_t deleted_until() const;
-  Record keep_unreadable(const Slot& slot, Record kept) const;
   void install(Slot& slot, const Record& own, const Record& news);
   void apply_live(Slot& slot, Record record);
   bool left_before_start(const Slot& slot, const Record& record) const;
   void apply_removed(Slot& slot, Record record);
-  void send_withheld_overrides(const model::Origin& peer);
 
   const Settings& settings_;
   const RunningTime& time_;
-  Outbox& outbox_;
   Membership& membership_;
   Replication& replication_;
   Records& records_;
@@ -97,14 +91,11 @@ class Replica final : public Replication::Store, public AntiEntropy::Store {
   /// When anti-entropy last corrected a record, in running time. Version vectors do not show such a change, so readers
   /// that come from another node get full lists for a while.
   std::optional<Monotonic> repaired_at_;
-  /// A peer has sent an orphaned override that was withheld. It may be outdated, so this node sends such overrides too.
-  bool got_withheld_override_ = false;
   /// The last full state that a peer sent.
   struct {
     std::uint32_t number = 0;
     model::Origin sender;
-    Dialect dialect = Dialect::extensible;  ///< of the sender
-    std::uint64_t forgotten = 0;            ///< clock of the latest delete that the sender has forgotten
+    std::uint64_t forgotten = 0;  ///< clock of the latest delete that the sender has forgotten
   } full_state_;
 };
 

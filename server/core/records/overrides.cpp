@@ -139,10 +139,9 @@ Slot* Overrides::next_due() {
     Slot& slot = *dues_.begin()->second;
     End& end = ends_.at(&slot);
     const auto home = membership_.members().find(end.first().second.version.origin.node);
-    const bool others_end_it =
-        home != membership_.members().end() && time_.running() - home->second.last_message <= home_silence_max &&
-        until(slot, end) >= now - overdue &&
-        !(earlier_releases_.contains(home->second.origin) && has_owned_drains(slot.entry->record));
+    const bool others_end_it = home != membership_.members().end() &&
+                               time_.running() - home->second.last_message <= home_silence_max &&
+                               until(slot, end) >= now - overdue;
     if (!others_end_it) return &slot;
     set_due(slot, end, now + end_check_period);
   }

@@ -37,10 +37,6 @@ class Overrides {
   bool write(Slot& slot, const std::function<void(Draft&)>& change);
   /// Returns a slot whose override must end now, or null if there is none. Pass it to end().
   Slot* next_due();
-  /// The linked nodes that know no owners of drains.
-  const std::set<model::Origin>& earlier_releases() const { return earlier_releases_; }
-  void up_with_earlier_release(const model::Origin& peer) { earlier_releases_.insert(peer); }
-  void down(const model::Origin& peer) { earlier_releases_.erase(peer); }
   /// Ends the override of a slot that is due, but no later override that another node may have set.
   void end(Slot& slot);
   /// Call it after every other change that may set or clear the override of a slot, or start or end its instance.
@@ -76,7 +72,6 @@ class Overrides {
   const RunningTime& time_;
   const Membership& membership_;
   Records& records_;
-  std::set<model::Origin> earlier_releases_;
   boost::unordered_flat_map<const Slot*, End> ends_;  ///< the ends of all overrides that are set
   std::map<std::pair<Monotonic, Key>, Slot*> dues_;
   std::map<Key, Slot*> orphaned_;

@@ -41,7 +41,6 @@ class Records {
   Slot& slot(const Key& key) { return catalog_.slot(key); }
   Slot* find(const Key& key) const { return catalog_.find(key.service, key.id); }
   const Catalog& catalog() const { return catalog_; }
-  void track(Dialect dialect) { catalog_.track(dialect); }  ///< see ContentTree::track()
   std::optional<std::uint64_t> take_changed_endpoint() { return catalog_.take_changed_endpoint(); }
   void drop_views() { catalog_.drop_views(), delta_view_.reset(); }
   void drop_views_of(const Key& key);

@@ -62,7 +62,7 @@ void set_checks(Record& record, const std::vector<model::Check>& checks) {
 
 std::uint64_t hash_of(const CheckTarget& target) {
   model::Check check = target.check;
-  check.options = {};  // so that a node of 0.3.0 can be a witness
+  check.options = {};  // peers compare this hash, so its input must not change
   std::string text = model::fingerprint_of(check) + " " + target.address;
   for (const CheckTarget& next : target.further) text.append(" ").append(std::to_string(hash_of(next)));
   return XXH3_64bits_withSeed(text.data(), text.size(), target.port);

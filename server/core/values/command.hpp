@@ -218,13 +218,13 @@ enum class Result : std::uint8_t {
   limit_reached,  ///< Outcome::limit names the setting
   unknown_preservation,
   not_ready,      ///< not found, but this node has not received the state of its peers yet
-  check_refused,  ///< a registration with a check, or a drain with an owner: see Outcome::check_refusal
+  check_refused,  ///< a registration with a check: see Outcome::check_refusal
 };
 
 /// The comments say what Outcome::limit has.
 enum class CheckRefusal : std::uint8_t {
   not_allowed,      ///< the address, which is not in `checks.allow`
-  earlier_release,  ///< the node that runs one
+  earlier_release,  ///< this node, which does not know the kind of the check
   unknown_name,     ///< a text that cannot be a host name; not a result of the core
   not_saved,        ///< empty; no disk has taken the registration, or the cancel
 };

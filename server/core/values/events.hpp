@@ -6,7 +6,6 @@
 #include <variant>
 #include <vector>
 
-#include "proto/peer/dialect.hpp"
 #include "proto/peer/message.hpp"
 #include "server/core/base/outbox.hpp"
 #include "server/core/base/time.hpp"
@@ -41,12 +40,7 @@ struct PeerUp {
   model::Origin peer;
   bool lasting = true;       ///< the peer has a data directory, so it keeps its id when it restarts
   std::string address = {};  ///< the address at which the peer serves
-  /// What the peer can read. Pass each message for it through peer::readable_part().
-  peer::Dialect dialect = peer::Dialect::extensible;
-  bool runs_checks = true;       ///< false for 0.2.0 and earlier
-  bool stores = false;           ///< see peer::stores_capability
-  bool knows_owners = true;      ///< see peer::owners_capability
-  bool reads_port_notes = true;  ///< see peer::port_notes_capability
+  bool stores = false;       ///< see peer::stores_capability
 };
 /// The link to a peer is down. Messages that were on their way are lost.
 struct PeerDown {

@@ -44,15 +44,9 @@ class Admission {
                                    AddressBook::Time now);
 
   /// Whether the hello for a caller may have details. Otherwise the caller gets them after it has proved the secret.
-  bool may_show_details(const AddressBook& book, AddressBook::Time now) const {
-    return has_secret_ ? now < details_shown_until_ : !book.is_empty();
-  }
-  /// Call it while a node of an earlier release is in the cluster. Such a node needs the details in the hello, and
-  /// shows its own to every caller. So this node does the same, until the other one has been gone for some time.
-  void saw_earlier_release(AddressBook::Time now) { details_shown_until_ = now + std::chrono::seconds(30); }
+  bool may_show_details(const AddressBook& book) const { return !has_secret_ && !book.is_empty(); }
 
  private:
-  AddressBook::Time details_shown_until_ = AddressBook::Time::min();
   std::vector<model::IpNetwork> networks_;
   const bool has_secret_;
   const peer::Nonce token_;

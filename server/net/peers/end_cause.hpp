@@ -14,6 +14,7 @@ enum class EndCause : std::uint8_t {
   linked_already,     ///< the two nodes have another link
   caller_not_listed,  ///< there is no secret, and the list of the called node lacks the caller
   secret_refused,
+  release_refused,  ///< the other node is too old
   message_refused,
   connection_refused,  ///< the host answers, but no process listens at the port
 };

@@ -28,7 +28,6 @@ void append_sized(std::string& to, std::string_view bytes) {
 
 peer::Hello with_secret(peer::Hello hello, bool has_secret) {
   hello.has_secret = has_secret;
-  hello.reads_details = true;
   return hello;
 }
 

@@ -46,7 +46,6 @@ class Handshake {
 
   /// Moves the details from this side's hello to its proof, which only a caller with the secret gets. Call it first.
   void withhold_details();
-  bool withholds_details() const { return withheld_.has_value(); }
 
   /// Refuses the other side at its hello, before any proof, unless it turns out to be this process. Call it first.
   void bar(LinkRefusal refusal) { bar_ = std::move(refusal); }

@@ -32,6 +32,7 @@ const std::string& secret_to_try(const PeerIdentity& identity, unsigned refusals
 peer::Hello hello_of(const PeerIdentity& identity, const std::optional<boost::asio::ip::tcp::endpoint>& own) {
   peer::Hello hello;
   hello.capabilities = identity.capabilities;
+  for (const std::string_view common : peer::common_capabilities) hello.capabilities.emplace_back(common);
   hello.cluster = identity.cluster;
   hello.origin = identity.origin;
   hello.version = identity.version;

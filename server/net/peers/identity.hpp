@@ -17,7 +17,7 @@ struct PeerIdentity {
   std::string secret;              ///< never sent; if empty, peers must have none either: see Admission
   std::string version;             ///< version of the program
   std::string address;  ///< HOST:PORT at which it serves, `:PORT` if it listens on every address; may be empty
-  std::vector<std::string> capabilities;   ///< optional features beyond the protocol
+  std::vector<std::string> capabilities;   ///< beside peer::common_capabilities
   bool tls = false;                        ///< whether it dials with TLS
   std::vector<std::string> other_secrets;  ///< peers may have one of these instead of `secret`
   std::string url;                         ///< at which clients reach it; may be empty

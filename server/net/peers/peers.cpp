@@ -24,7 +24,6 @@ using std::chrono::milliseconds;
 constexpr milliseconds longest_tick{100};
 constexpr milliseconds shortest_tick{5};
 constexpr const char* secret_removed = "the secret of this link is no longer accepted";
-constexpr const char* dial_again = "the next attempt gets the greeting that an earlier release needs";
 
 milliseconds tick_for(const PeerOptions& options) {
   const milliseconds shortest = std::min(
@@ -32,11 +31,24 @@ milliseconds tick_for(const PeerOptions& options) {
   return std::clamp(shortest / 4, shortest_tick, longest_tick);
 }
 
+/// Both nodes log the reason. The other one receives its first 120 bytes.
+LinkRefusal refusal_of_release(const std::string& other, const std::string& own) {
+  return {RefusalCause::protocol,
+          "release " + other + " cannot link with " + own +
+              ": upgrade it to 0.7.0 first, or stop all nodes before you upgrade",
+          EndCause::release_refused};
+}
+
 PeerInfo info_of(const LinkEntry& entry) {
   const PeerLink& link = *entry.link;
   const peer::Hello& hello = link.other();
-  return {hello.origin,        link.address(), hello.version,           hello.capabilities,
-          link.remote(),       link.dialed(),  peer::dialect_of(hello), link.handshake().link_key(),
+  return {hello.origin,
+          link.address(),
+          hello.version,
+          hello.capabilities,
+          link.remote(),
+          link.dialed(),
+          link.handshake().link_key(),
           entry.client.address};
 }
 
@@ -159,7 +171,7 @@ void Peers::Impl::accept(UpgradedConnection connection) {
   peer::Hello hello = hello_of(identity_, own_end(connection.stream->descriptor()));
   if (listed || !identity_.secret.empty()) hello.neighbours = links_.addresses(peer::neighbours_max);
   Handshake handshake(Handshake::Role::accepted, std::move(hello), identity_.secret, identity_.other_secrets);
-  if (bar || !admission_.may_show_details(book_, clock_.now())) handshake.withhold_details();
+  if (bar || !admission_.may_show_details(book_)) handshake.withhold_details();
   if (bar) handshake.bar(*bar);
   const LinkPtr link = make_link(std::move(handshake));
   links_.add({link, std::nullopt, from, listed, ++accepted_, false, client});
@@ -209,7 +221,6 @@ void Peers::Impl::tick() {
   for (const LinkPtr& link : links_.all()) {
     link->check();
     if (!link->up()) continue;
-    if (!link->other().reads_details) admission_.saw_earlier_release(clock_.now());
     const std::optional<LinkRefusal> bar = admission_.check_network(links_.at(*link).client);
     if (!bar && accepts_secret(identity_, link->handshake().secret())) continue;
     const std::string reason = bar ? bar->reason : secret_removed;
@@ -248,10 +259,7 @@ std::optional<LinkRefusal> Peers::Impl::link_verified(PeerLink& link) {
       return LinkRefusal{RefusalCause::other, linked_already, EndCause::linked_already};
     if (refusal) return refusal;
   }
-  if (!link.other().reads_details) {
-    admission_.saw_earlier_release(clock_.now());
-    if (link.handshake().withholds_details()) return LinkRefusal{RefusalCause::other, dial_again};
-  }
+  if (!peer::has_supported_release(link.other())) return refusal_of_release(link.other().version, identity_.version);
   // This node dials a balancer to find further nodes, not to replace a link.
   const bool may_replace = !entry.dialed || book_.is_direct(*entry.dialed);
   auto refusal = links_.check(link, may_replace);
@@ -319,7 +327,7 @@ void Peers::Impl::link_ended(PeerLink& link, const PeerLink::Ending& ending) {
   }
   if (ending.cause == RefusalCause::network)
     owner_.peer_barred(
-        {origin, link.address(), link.other().version, {}, link.remote(), link.dialed(), {}, {}, out.client.address});
+        {origin, link.address(), link.other().version, {}, link.remote(), link.dialed(), {}, out.client.address});
   if (refusals_.note(link, ending, clock_.now())) owner_.peer_refused(link.remote(), ending.reason);
   finish_draining_if_empty();
 }

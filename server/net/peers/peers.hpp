@@ -14,7 +14,6 @@
 
 #include "proto/model/ip_address.hpp"
 #include "proto/model/version.hpp"
-#include "proto/peer/dialect.hpp"
 #include "server/net/io/upgrade.hpp"
 #include "server/net/peers/address_book.hpp"
 #include "server/net/peers/identity.hpp"
@@ -41,9 +40,8 @@ struct PeerInfo {
   std::string address;  ///< at which the node serves: see PeerLink::address()
   std::string version;
   std::vector<std::string> capabilities;
-  std::string remote;   ///< its IP address; with the port if this node dialed
-  bool dialed = false;  ///< whether this node dialed the link
-  peer::Dialect dialect = peer::Dialect::extensible;
+  std::string remote;       ///< its IP address; with the port if this node dialed
+  bool dialed = false;      ///< whether this node dialed the link
   peer::Code key{};         ///< see Handshake::link_key()
   std::string client = {};  ///< its IP address without a port; behind a trusted proxy, the one that the proxy names
 };

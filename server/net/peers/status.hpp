@@ -78,7 +78,7 @@ enum class RefusalCause : std::uint8_t {
   secret,      ///< the secrets differ, or only one side has one
   cluster,     ///< the cluster ids differ
   copy,        ///< both use copies of one data directory
-  protocol,    ///< the protocol versions differ
+  protocol,    ///< the protocol versions differ, or the other side's release is too old
   greeting,    ///< the greeting was invalid, or did not come in time
   room,        ///< closed to make room for others
   message,     ///< a message on a link that was up, for example with a clock far ahead

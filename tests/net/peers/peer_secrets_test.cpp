@@ -79,7 +79,6 @@ TEST_CASE("only a caller with the secret learns the addresses, the URL and the v
   hello.cluster = own.cluster;
   hello.origin = {GENERATE(1u, 9u), 1};
   hello.has_secret = GENERATE(false, true);
-  hello.reads_details = GENERATE(false, true);
   const std::string shown = shown_to_caller(loop, node, hello);
   CHECK(shown.find("hello") != std::string::npos);
   for (const char* detail : {"127.0.0.1", "first.example", "1.2.3"}) CHECK(shown.find(detail) == std::string::npos);

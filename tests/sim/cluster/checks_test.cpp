@@ -364,22 +364,6 @@ TEST_CASE("checks: an instance can change between a lease and a check") {
   CHECK(all.cluster.node(0).gauges().checked_instances == 0);
 }
 
-TEST_CASE("checks: a linked node of an earlier release blocks new ones, and a dead or silent one does not") {
-  Databases all(1);
-  all.cluster.machine(2).kill();
-  all.cluster.run_for(5s);
-  all.cluster.set_dialect(2, peer::Dialect::unicode_services);
-  all.cluster.machine(2).start();
-  all.cluster.run_for(5s);
-  const auto refused = all.cluster.machine(0).ask(checked_registration(1));
-  CHECK(refused->result == core::Result::check_refused);
-  CHECK(refused->check_refusal == core::CheckRefusal::earlier_release);
-  CHECK(all.cluster.machine(0).ask(checked_registration(0))->result == core::Result::unchanged);
-  GENERATE(false, true) ? all.cluster.machine(2).kill() : all.cut_off(2);
-  all.cluster.run_for(2500ms);
-  CHECK(all.cluster.machine(0).ask(checked_registration(1))->result == core::Result::created);
-}
-
 TEST_CASE("checks: after random faults of nodes and links, exactly the dead are DOWN, and no live one ever was") {
   Databases all(8, 3, GENERATE(range(1u, 9u)));
   all.fail(3, CheckOutcome::refused);

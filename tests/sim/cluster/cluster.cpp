@@ -75,11 +75,6 @@ std::vector<std::size_t> Cluster::members() const {
   return out;
 }
 
-peer::Dialect Cluster::dialect(std::size_t index) const {
-  const auto place = dialects_.find(index);
-  return place == dialects_.end() ? peer::Dialect::extensible : place->second;
-}
-
 void Cluster::send_forged(std::size_t from, std::size_t to, const peer::Message& message) {
   send(from, to, message.index(), std::make_shared<const std::string>(peer::encode(message)));
 }
@@ -158,12 +153,8 @@ void Cluster::watch(std::size_t a, std::size_t b) {
     const auto address = [this](std::size_t index) {
       return options_.addresses ? "10.9.0." + std::to_string(index + 1) + ":8761" : std::string();
     };
-    left.deliver(core::PeerUp{right.origin(), options_.lasting, address(b), dialect(b),
-                              dialect(b) == peer::Dialect::extensible, options_.settings.has_disk, true,
-                              reads_port_notes(b)});
-    right.deliver(core::PeerUp{left.origin(), options_.lasting, address(a), dialect(a),
-                               dialect(a) == peer::Dialect::extensible, options_.settings.has_disk, true,
-                               reads_port_notes(a)});
+    left.deliver(core::PeerUp{right.origin(), options_.lasting, address(b), options_.settings.has_disk});
+    right.deliver(core::PeerUp{left.origin(), options_.lasting, address(a), options_.settings.has_disk});
   }
 }
 
@@ -183,18 +174,13 @@ void Cluster::post(Machine& from, const core::Outgoing& message) {
   const auto place = [](const model::Origin& origin) { return static_cast<std::size_t>(origin.node - 1); };
   const std::size_t sender = place(from.origin()), kind = message.message.index();
   const auto bytes = std::make_shared<const std::string>(peer::encode(message.message));
-  const auto send_to = [&](std::size_t receiver) {
-    if (dialect(receiver) == peer::Dialect::extensible) return send(sender, receiver, kind, bytes);
-    if (const auto part = peer::readable_part(dialect(receiver), message.message))
-      send(sender, receiver, kind, std::make_shared<const std::string>(peer::encode(*part)));
-  };
   if (message.to) {
     const std::size_t receiver = place(*message.to);
-    if (machine(receiver).origin() == *message.to) send_to(receiver);
+    if (machine(receiver).origin() == *message.to) send(sender, receiver, kind, bytes);
     return;
   }
   for (std::size_t receiver = 0; receiver < size(); ++receiver)
-    if (receiver != sender) send_to(receiver);
+    if (receiver != sender) send(sender, receiver, kind, bytes);
 }
 
 void Cluster::send(std::size_t from, std::size_t to, std::size_t kind, const Bytes& bytes) {

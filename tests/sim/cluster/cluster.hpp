@@ -30,10 +30,9 @@ struct ClusterOptions {
   core::Settings settings;
   WireOptions wire;
   std::int64_t drift_ppm_max = 0;
-  Time snapshot_period{0};                        ///< zero if machines save no snapshots
-  bool lasting = true;                            ///< machines report that they have a data directory
-  bool addresses = false;                         ///< machines report the address at which they serve
-  std::set<std::size_t> without_port_notes = {};  ///< machines that the others take for 0.6.0 in this respect
+  Time snapshot_period{0};  ///< zero if machines save no snapshots
+  bool lasting = true;      ///< machines report that they have a data directory
+  bool addresses = false;   ///< machines report the address at which they serve
 };
 
 /// The number of messages sent, by kind (the index in peer::Message).
@@ -84,11 +83,6 @@ class Cluster {
   void set_wire(WireOptions wire) { options_.wire = wire; }
   const WireOptions& wire() const { return options_.wire; }
 
-  /// Makes the others treat a machine as an earlier release, so that it gets only what that release can read. Call it
-  /// while the machine is down.
-  void set_dialect(std::size_t index, peer::Dialect dialect) { dialects_[index] = dialect; }
-  peer::Dialect dialect(std::size_t index) const;
-
   /// Sends a message that the machine's node would not send.
   void send_forged(std::size_t from, std::size_t to, const peer::Message& message);
   /// The number of links that ended because the clock of one side was too far ahead.
@@ -132,9 +126,6 @@ class Cluster {
   using Direction = std::pair<std::size_t, std::size_t>;
   using Bytes = std::shared_ptr<const std::string>;
 
-  bool reads_port_notes(std::size_t index) const {
-    return dialect(index) == peer::Dialect::extensible && !options_.without_port_notes.contains(index);
-  }
   Machine& create();
   void count_peers();
   void watch_links();
@@ -151,7 +142,6 @@ class Cluster {
   Schedule schedule_;
   std::vector<std::unique_ptr<Machine>> machines_;
   std::set<std::size_t> left_;
-  std::map<std::size_t, peer::Dialect> dialects_;
   std::map<Direction, Link> links_;
   std::set<Direction> cut_;
   std::map<Direction, Time> slow_;

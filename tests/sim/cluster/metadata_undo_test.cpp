@@ -49,20 +49,6 @@ TEST_CASE("an undone override follows a registration at a node that did not know
   check_weight_everywhere(fleet, "80");
 }
 
-TEST_CASE("an undone override follows a registration at a release that gets no extensions") {
-  Fleet fleet;
-  fleet.cluster.machine(2).kill();
-  fleet.cluster.run_for(100ms);
-  fleet.cluster.set_dialect(2, GENERATE(peer::Dialect::ascii_services, peer::Dialect::unicode_services));
-  fleet.cluster.machine(2).start();
-  fleet.cluster.run_for(5s);
-  override_weight(fleet);
-  fleet.cluster.machine(0).ask(core::UndoMetadata{key("a"), {}});
-  check_weight_everywhere(fleet, "100");
-  fleet.cluster.machine(2).ask(weighted_registration("70"));
-  check_weight_everywhere(fleet, "70");
-}
-
 TEST_CASE("an override that is set after an undo at another node stays") {
   Fleet fleet;
   override_weight(fleet);

@@ -26,7 +26,7 @@ add_dependencies(simulators sim_callers)
 muster_test_program(sim_callers_tests
   LIBRARIES muster_sim_callers muster_sim
   DEFINITIONS BASELINE_FILE="${CMAKE_CURRENT_SOURCE_DIR}/baseline.txt"
-              RELEASE_FILE="${CMAKE_CURRENT_SOURCE_DIR}/release/figures.txt"
+              RELEASE_FILE="${CMAKE_CURRENT_SOURCE_DIR}/reference.txt"
   SOURCES absence_test.cpp goals_test.cpp judge_test.cpp shared_ports_test.cpp silent_hosts_test.cpp ../../seeds.cpp
 )
 add_test(NAME callers COMMAND sim_callers_tests "~random*")

@@ -1,7 +1,5 @@
 #include "tests/sim/cluster/callers/door.hpp"
 
-#if __has_include("server/core/cluster/send_away.hpp")
-
 #include <map>
 
 #include "server/core/cluster/send_away.hpp"
@@ -43,32 +41,6 @@ bool Door::closes(const std::string& address, std::uint64_t connection, core::Mo
   if (opens) kept = {state_->rule.stay_of_connection(client, now), now};
   return !opens && state_->rule.closes_connection(client, kept.stay, now - kept.opened, now);
 }
-
-#else
-
-namespace muster::sim::callers {
-
-struct Door::State {};
-
-void Door::set(bool, std::size_t, std::size_t) {}
-
-bool Door::fails_renewal(const std::string&, core::Monotonic) {
-  return false;
-}
-
-bool Door::fails_roamer(const std::string&, core::Monotonic, core::Monotonic) {
-  return false;
-}
-
-bool Door::fails_read(const std::string&, std::uint64_t, core::Monotonic) {
-  return false;
-}
-
-bool Door::closes(const std::string&, std::uint64_t, core::Monotonic) {
-  return false;
-}
-
-#endif
 
 Door::Door() : state_(std::make_unique<State>()) {}
 Door::~Door() = default;

@@ -8,8 +8,8 @@
 
 namespace muster::sim::callers {
 
-/// Sends clients away from an isolated node, as the APIs of the daemon do with core::SendAway. With a core that lacks
-/// that class, it serves everybody. Each boot of a node has its own.
+/// Sends clients away from an isolated node, as the APIs of the daemon do with core::SendAway. Each boot of a node
+/// has its own.
 class Door {
  public:
   Door();

@@ -209,16 +209,13 @@ TEST_CASE("the setting and the length of the lease give the time") {
   CHECK(site.hides_within(3500ms, numbers({0})));
 }
 
-TEST_CASE("nothing is hidden early if the rule is off, or beside a node of an earlier release") {
+TEST_CASE("nothing is hidden early if the rule is off") {
   SiteOptions options{.services = {2, 10}, .manner = Manner::eureka};
   SECTION("off") {
     options.silence = 0s;
   }
   SECTION("without crash detection") {
     options.probes = Probes::disabled;
-  }
-  SECTION("earlier release") {
-    options.has_earlier_release = true;
   }
   WatchedSite site(options);
   site.unplug(numbers({0, 2}), 1h);

@@ -22,7 +22,6 @@ ClusterOptions cluster_options(const SiteOptions& site) {
   options.settings.checks.hide_succeeded = site.hides_succeeded;
   if (site.silence)
     options.settings.crash_detection.silence = std::chrono::duration_cast<std::chrono::milliseconds>(*site.silence);
-  if (site.has_earlier_release) options.without_port_notes = {site.nodes - 1};
   options.snapshot_period = std::chrono::seconds(site.lease.interval_s) * 2;
   return options;
 }

@@ -32,7 +32,6 @@ struct SiteOptions {
   bool hides_succeeded = false;          ///< sets `checks.hide_succeeded`
   bool clients_back_off = false;         ///< see InstanceOptions::backs_off
   std::optional<Time> silence = {};      ///< sets `crash_detection.silence_ms`
-  bool has_earlier_release = false;      ///< the last node does not read notes about ports
 
   std::string describe() const;
 };

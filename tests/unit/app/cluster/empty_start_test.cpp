@@ -12,7 +12,7 @@ EmptyStart::View view_with_silent_peer() {
 }
 
 EmptyStart::LinkedPeer peer_that_reports(peer::DataReport report) {
-  return {.node = 2, .address = "b:1", .copied = true, .report = report};
+  return {.address = "b:1", .copied = true, .report = report};
 }
 
 }  // namespace
@@ -74,18 +74,6 @@ TEST_CASE("an empty start ignores late evidence, unless the node was idle") {
   CHECK(start.waits() == !view.refill_complete);
 }
 
-TEST_CASE("an empty start remembers that a peer of 0.3.0 was empty too") {
-  const auto first = GENERATE(peer::RefillPhase::complete, peer::RefillPhase::unread, peer::RefillPhase::refilling);
-  EmptyStart::View view = view_with_silent_peer();
-  view.linked = {{.node = 2, .copied = true, .sends_reports = false, .refill = first}};
-  EmptyStart start(store::EmptyMark{});
-  start.update(view);
-  EmptyStart restarted(start.mark());
-  view.linked[0].refill = peer::RefillPhase::complete;
-  restarted.update(view);
-  CHECK(restarted.waits() == (first != peer::RefillPhase::complete));
-}
-
 TEST_CASE("an empty start tells silent peers from those that are gone") {
   net::PeersStatus status;
   status.addresses.resize(3);
@@ -98,10 +86,12 @@ TEST_CASE("an empty start tells silent peers from those that are gone") {
   add("has dialed", net::PeerState::unavailable);
   add("timed out", net::PeerState::unavailable);
   add("other secret", net::PeerState::refused, net::EndCause::secret_refused);
+  add("old release", net::PeerState::refused, net::EndCause::release_refused);
   status.links.emplace_back().address = "has dialed";
   status.addresses[1] = {"unknown name", net::PeerState::unresolved, "Host not found", {}};
   status.addresses[2] = {"being resolved", net::PeerState::unresolved, "", {}};
-  CHECK(absent_peers(status).silent == std::vector<std::string>{"timed out", "other secret", "being resolved"});
+  CHECK(absent_peers(status).silent ==
+        std::vector<std::string>{"timed out", "other secret", "old release", "being resolved"});
 }
 
 TEST_CASE("the report of an empty start is read only if it is whole") {

@@ -14,8 +14,7 @@
 namespace muster::app {
 
 TEST_CASE("the link of a node whose clock is too far ahead ends with a reason") {
-  const bool earlier_release = GENERATE(true, false);
-  const core::WallMs days = earlier_release ? 10 : 40'000;
+  const core::WallMs days = 40'000;
   boost::asio::io_context loop{1};
   Log log{"off"};
   EventLog events{loop, log, /*events_max=*/100};
@@ -29,11 +28,7 @@ TEST_CASE("the link of a node whose clock is too far ahead ends with a reason") 
   cluster.list().configure(list);
   REQUIRE(test::run_until(loop, [&] { return other.has({1, 1}) && cluster.linked(); }));
 
-  // A beacon without notes shows an earlier release.
-  peer::Beacon beacon;
-  beacon.tick = 1;
-  if (earlier_release) other.peers().send({1, 1}, test::message(peer::encode(beacon)));
-  const core::WallMs then = Clock::wall_ms() + days * core::HybridClock::ahead_max_ms + 60'000;
+  const core::WallMs then = Clock::wall_ms() + days * core::HybridClock::day_ms + 60'000;
   const peer::Changes ahead{{2, 1}, 0, core::HybridClock::clock_at(then), false, {}};
   other.peers().send({1, 1}, test::message(peer::encode(ahead)));
   REQUIRE(test::run_until(loop, [&] { return !other.downs.empty(); }));

@@ -1,5 +1,5 @@
-// Goal: over a real link, one record that either side cannot read costs only itself, and the log says so. Method: a
-// link to a node whose messages the test writes and reads. It announces no capability, as release a966ca7 does.
+// Goal: over a real link, one record that cannot be read costs only itself, and the log says so. Method: a
+// link to a node whose messages the test writes.
 #include <algorithm>
 
 #include <spdlog/sinks/ringbuffer_sink.h>
@@ -64,28 +64,6 @@ TEST_CASE("the writes of a peer after an unusable record are applied") {
   CHECK(node.cluster.counts().records_unusable == 2);
   CHECK(node.cluster.counts().messages_refused == 0);
   CHECK(test::run_until(node.loop, [&] { return node.lines_with("sent 1 unusable record: records[0].id") == 1; }));
-}
-
-TEST_CASE("a peer of an earlier release gets the writes after one that is withheld") {
-  NodeWithScriptedPeer node;
-  std::vector<std::string> ids;
-  std::uint64_t known = 0;
-  node.other.received = [&](model::Origin /*from*/, std::string_view bytes) {
-    const auto message = std::get<peer::Message>(peer::decode(bytes));
-    const auto* changes = std::get_if<peer::Changes>(&message);
-    if (changes == nullptr || changes->from != known) return;
-    known = changes->to;
-    for (const peer::KeyedRecord& item : changes->records) ids.push_back(item.key.id);
-  };
-  for (const char* id : {"odd\uffff", "plain"}) {
-    core::Register command;
-    command.key = {"orders", id};
-    command.payload = model::pack({});
-    node.registry.execute(nullptr, command, false, [](const core::Outcome& /*outcome*/) {});
-  }
-  REQUIRE(test::run_until(node.loop, [&] { return !ids.empty(); }));
-  CHECK(ids == std::vector<std::string>{"plain"});
-  CHECK(test::run_until(node.loop, [&] { return node.lines_with("records withheld") == 1; }));
 }
 
 }  // namespace muster::app

@@ -29,7 +29,7 @@ struct CensusWorld {
                              [] {
                                return std::vector<app::NodeWatchers>{{{1, 1}, "own", State::answered},
                                                                      {asked, "asked", State::no_answer},
-                                                                     {{3, 1}, "old", State::earlier_release}};
+                                                                     {{3, 1}, "away", State::unreachable}};
                              },
                              [this](const model::Origin& to, const std::string& bytes) {
                                const auto message = peer::decode_watchers(bytes);
@@ -45,7 +45,7 @@ struct CensusWorld {
 
 }  // namespace
 
-TEST_CASE("readers of the same watchers share one question, which goes only to nodes that know it") {
+TEST_CASE("readers of the same watchers share one question, which goes only to linked nodes") {
   CensusWorld world;
   world.ask("orders", 1);
   world.ask("orders", 1);
@@ -63,7 +63,7 @@ TEST_CASE("readers of the same watchers share one question, which goes only to n
                  "since":"1970-01-01T00:00:00.005Z","node_address":"asked"}],
     "identities":[{"identity":"bills","count":4},{"identity":"shop","count":1}],
     "nodes":[{"node_address":"own","count":1},{"node_address":"asked","count":4}],
-    "missing_nodes":[{"node_address":"old","reason":"earlier_release"}]})"));
+    "missing_nodes":[{"node_address":"away","reason":"unreachable"}]})"));
 }
 
 TEST_CASE("silent peers are named, and too many different queries are refused until the rounds are over") {
@@ -95,7 +95,7 @@ TEST_CASE("a node answers with its own watchers") {
   CHECK(response.watchers == watchers_named("shop", 1));
 }
 
-TEST_CASE("a peer that answers a question about calls with watchers runs an earlier release") {
+TEST_CASE("a peer that answers a question about calls with watchers counts as missing") {
   CensusWorld world;
   std::vector<api::v1::CollectedCalls> results;
   world.census.ask_for_calls({"db", 0, peer::CallScope::both},
@@ -104,7 +104,7 @@ TEST_CASE("a peer that answers a question about calls with watchers runs an earl
   world.census.receive(CensusWorld::asked, peer::WatchersResponse{world.last_id(), watchers_named("bills", 4)});
   REQUIRE(results.size() == 1);
   CHECK(results[0].missing_nodes.at(1).address == "asked");
-  CHECK(results[0].missing_nodes.at(1).reason == "earlier_release");
+  CHECK(results[0].missing_nodes.at(1).reason == "no_answer");
 }
 
 TEST_CASE("calls pass between nodes unchanged, unless they are damaged") {

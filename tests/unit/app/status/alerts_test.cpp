@@ -206,7 +206,7 @@ TEST_CASE("notices that are cut short are not decoded") {
   for (std::size_t size = 0; size < bytes.size(); ++size) CHECK_FALSE(peer::decode_notices(bytes.substr(0, size)));
 }
 
-TEST_CASE("notices of earlier releases, which lack the last lists, are decoded") {
+TEST_CASE("notices in old snapshots, which lack the last lists, are decoded") {
   const peer::Notices notices{{}, {}, {{"old", 9, true}}};
   std::string bytes = peer::encode_notices(notices);
   for (int list = 0; list < 3; ++list) {

@@ -10,24 +10,24 @@ namespace {
 
 constexpr model::Origin self{1, 1};
 constexpr WallMs now = 1'800'000'000'000;
-constexpr WallMs day = 86'400'000;
+constexpr WallMs century = 100 * 365 * HybridClock::day_ms;
 
 }  // namespace
 
-TEST_CASE("beside earlier releases a node follows the clocks of its peers up to a day ahead of its own clock") {
+TEST_CASE("a node follows the clocks of its peers up to a century ahead of its own clock") {
   HybridClock clock(self);
   clock.own(HybridClock::clock_at(now));
-  CHECK(clock.limit() == HybridClock::clock_at(now + day));
+  CHECK(clock.limit() == HybridClock::clock_at(now + century));
   clock.observe({clock.limit(), {2, 1}});
-  // Several nodes cannot move each other's clocks further, day by day.
-  CHECK(clock.limit() == HybridClock::clock_at(now + day));
+  // Several nodes cannot move each other's clocks further, step by step.
+  CHECK(clock.limit() == HybridClock::clock_at(now + century));
 }
 
 TEST_CASE("after its wall clock was set back a node still accepts the versions of its peers") {
   HybridClock clock(self);
   clock.own(HybridClock::clock_at(now));  // read from the node's disk
   clock.own(HybridClock::clock_at(0));
-  CHECK(clock.limit() == HybridClock::clock_at(now + day));
+  CHECK(clock.limit() == HybridClock::clock_at(now + century));
 }
 
 TEST_CASE("a node never makes a version that others refuse, whatever its wall clock and its stored clock are") {

@@ -18,9 +18,7 @@ constexpr model::Origin a{1, 10}, b{2, 20}, c{3, 30};
 struct Side {
   explicit Side(model::Origin self) : origin(self), membership(self, outbox) {}
 
-  OwnState own() const {
-    return {known, [](peer::Dialect) { return OwnState::Sums{}; }, true};
-  }
+  OwnState own() const { return {known, 0, {}, true}; }
   /// Sends the beacons of one round, and returns them by receiver.
   std::map<model::Origin, peer::Beacon> round(Monotonic now) {
     membership.pass_time(own(), expected, now, now);
