@@ -2,6 +2,7 @@
 import shutil
 import statistics
 import subprocess
+import sys
 import time
 
 import load
@@ -28,7 +29,7 @@ def settled(server):
 def fill(server, first, end):
     """Registers the instances [first, end) from a separate process on the load core, to leave the server's core
     alone."""
-    command = ["taskset", "-c", str(load.LOAD_CORE), "/usr/bin/python3", str(load.HERE / "population.py"), str(server.port),
+    command = ["taskset", "-c", str(load.LOAD_CORE), sys.executable, str(load.HERE / "population.py"), str(server.port),
                str(first), str(end)]
     subprocess.run(command, check=True)
 

@@ -24,8 +24,8 @@ SERVICES = [f"orders{number}" for number in range(len(SURVIVORS))]
 CALLERS = [f"caller{number}" for number in range(len(NODES))]
 TWO_HEARTBEATS_SECONDS, APART_SECONDS, PATIENCE_SECONDS = 62, 2, 120
 
-DOCKERFILE = """FROM debian:12-slim
-RUN apt-get update && apt-get install -y --no-install-recommends python3 && mkfifo /begin
+DOCKERFILE = """FROM python:3.15-slim
+RUN mkfifo /begin
 WORKDIR /opt
 COPY . .
 ENV PYTHONPATH=/opt/packages

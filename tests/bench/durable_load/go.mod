@@ -1,7 +1,7 @@
 module durable_load
 
-go 1.19
+go 1.27
 
-require golang.org/x/net v0.33.0
+require golang.org/x/net v0.65.0
 
-require golang.org/x/text v0.21.0 // indirect
+require golang.org/x/text v0.45.0 // indirect

@@ -1,6 +1,6 @@
 module ap_or_cp
 
-go 1.19
+go 1.27
 
 require (
 	go.etcd.io/etcd/client/v3 v3.5.9
