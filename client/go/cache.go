@@ -8,9 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"sort"
 	"strings"
 	"sync"
@@ -95,8 +97,7 @@ func cacheName(service string) string {
 
 // ownName adds the cluster to the name of a file.
 func (c *cache) ownName(name string) string {
-	nodes := append([]string(nil), c.nodes...)
-	sort.Strings(nodes)
+	nodes := slices.Sorted(slices.Values(c.nodes))
 	sum, extension := sha256.Sum256([]byte(strings.Join(nodes, " "))), filepath.Ext(name)
 	return fmt.Sprintf("%s-%x%s", strings.TrimSuffix(name, extension), sum[:8], extension)
 }
@@ -117,7 +118,7 @@ func (c *cache) newest(name, kind string) []byte {
 	for _, file := range found {
 		document := c.read(file.Name(), kind)
 		for _, node := range textsOf(objectOf(document)["nodes"]) {
-			if indexOf(c.nodes, node) >= 0 {
+			if slices.Contains(c.nodes, node) {
 				return document
 			}
 		}
@@ -197,7 +198,7 @@ func (c *cache) replace(name, kind string, document []byte) error {
 	if err := os.MkdirAll(c.folder, 0o700); err != nil {
 		return err
 	}
-	unfinishedFile := filepath.Join(c.folder, fmt.Sprintf(".%s.%d.%08x", name, os.Getpid(), uint32(randomBits())))
+	unfinishedFile := filepath.Join(c.folder, fmt.Sprintf(".%s.%d.%08x", name, os.Getpid(), rand.Uint32()))
 	defer os.Remove(unfinishedFile) // unless it was renamed
 	if err := writeNew(unfinishedFile, content); err != nil {
 		return err

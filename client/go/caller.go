@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -159,7 +160,7 @@ func (c *caller) beginOutage(method string, err error, responsesBefore int64) {
 	if len(c.outages) == outagesMax && now >= c.outages[0]+logPause {
 		c.outages = c.outages[1:]
 	}
-	if indexOf(c.failing, method) < 0 {
+	if !slices.Contains(c.failing, method) {
 		c.failing = append(c.failing, method)
 	}
 	begins := !c.inOutage && c.responses == responsesBefore && len(c.outages) < outagesMax
@@ -175,7 +176,7 @@ func (c *caller) beginOutage(method string, err error, responsesBefore int64) {
 func (c *caller) endOutage(method, node string) {
 	c.mu.Lock()
 	ends, outages := false, c.outages
-	if indexOf(c.failing, method) >= 0 {
+	if slices.Contains(c.failing, method) {
 		ends, c.inOutage, c.failing = c.inOutage, false, nil
 	}
 	c.responses++
@@ -209,7 +210,7 @@ func (c *caller) bound(q apiRequest, tried map[string]bool, attempt int) time.Du
 	if attempts < 1 {
 		return 0
 	}
-	return least(c.config.RequestTimeout, (q.until()-c.clock.now())/time.Duration(attempts))
+	return min(c.config.RequestTimeout, (q.until()-c.clock.now())/time.Duration(attempts))
 }
 
 // askOne sends the request to one node. An error means that the node failed or denied access, or that the context
@@ -332,7 +333,7 @@ func (a *apiResponse) denial() error {
 
 // refusal returns the error for a problem whose kind is not in kinds.
 func (a *apiResponse) refusal(kinds []string) error {
-	if a.status < 400 || indexOf(kinds, a.kind) >= 0 {
+	if a.status < 400 || slices.Contains(kinds, a.kind) {
 		return nil
 	}
 	detail := a.detail

@@ -10,7 +10,7 @@ import (
 // leave starts to drain and cancel the instance, and returns at once. A second call can only shorten the drain.
 func (h *Handle) leave(drain time.Duration) {
 	h.mu.Lock()
-	now, drain := h.clock.now(), greatest(drain, 0)
+	now, drain := h.clock.now(), max(drain, 0)
 	if end := now + drain + h.config.StopTimeout; !h.over() && (h.giveUpAt == never || end < h.giveUpAt) {
 		if h.giveUpAt == never {
 			h.failures = 0
@@ -42,7 +42,7 @@ func (h *Handle) cancelAt() time.Duration {
 	case h.drainingSince == never:
 		return h.latest()
 	}
-	return least(h.drainingSince+h.drain, h.latest())
+	return min(h.drainingSince+h.drain, h.latest())
 }
 
 // cancelDue reports whether it is time to send the cancel request. After that time, no other request may be sent. An
@@ -64,7 +64,7 @@ func (h *Handle) deadline() func() time.Duration {
 		if h.giveUpAt == never {
 			return began + h.renewal
 		}
-		return least(began+h.config.StopTimeout, h.giveUpAt)
+		return min(began+h.config.StopTimeout, h.giveUpAt)
 	}
 }
 

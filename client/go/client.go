@@ -209,7 +209,7 @@ func (c *Client) allFinders() map[string]*finder {
 func (c *Client) oldestList() time.Duration {
 	age := time.Duration(never)
 	for _, one := range c.allFinders() {
-		age = greatest(age, one.list().Age)
+		age = max(age, one.list().Age)
 	}
 	return age
 }

@@ -2,8 +2,7 @@ package muster
 
 import (
 	"context"
-	"hash/maphash"
-	"math/rand"
+	"math/rand/v2"
 	"sync"
 	"time"
 )
@@ -26,7 +25,7 @@ func (c systemClock) alarm(after time.Duration) (<-chan time.Time, func()) {
 
 // sleep waits for this time, or until the context ends. It returns true if a message on woken ends it first.
 func sleep(ctx context.Context, clock clock, length time.Duration, woken <-chan struct{}) bool {
-	alarm, stop := clock.alarm(greatest(length, 0))
+	alarm, stop := clock.alarm(max(length, 0))
 	defer stop()
 	select {
 	case <-woken:
@@ -51,10 +50,7 @@ type rng struct {
 	random interface{ Float64() float64 } // at least 0, below 1
 }
 
-// randomBits needs no seed, unlike the package rand before Go 1.20: each Hash has a random one.
-func randomBits() uint64 { return new(maphash.Hash).Sum64() }
-
-func newRNG() *rng { return &rng{random: rand.New(rand.NewSource(int64(randomBits())))} }
+func newRNG() *rng { return &rng{random: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))} }
 
 // uniform returns a number between low and high.
 func (c *rng) uniform(low, high float64) float64 {
@@ -73,19 +69,5 @@ func doubled(length time.Duration, times int, most time.Duration) time.Duration 
 	for ; times > 0 && length < most; times-- {
 		length *= 2
 	}
-	return least(length, most)
-}
-
-func least(a, b time.Duration) time.Duration {
-	if a < b {
-		return a
-	}
-	return b
-}
-
-func greatest(a, b time.Duration) time.Duration {
-	if a > b {
-		return a
-	}
-	return b
+	return min(length, most)
 }

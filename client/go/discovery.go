@@ -59,7 +59,7 @@ func (n *discovery) step(ctx context.Context) time.Duration {
 		// A token without the role `read` discovers no nodes.
 		got, err := n.caller.ask(ctx, apiRequest{method: http.MethodGet, path: discoveryPath, kinds: []string{"forbidden"}})
 		if err != nil {
-			period = least(n.config.Poll, period) // ask again soon
+			period = min(n.config.Poll, period) // ask again soon
 		} else {
 			n.caller.nodes.discover(textsOf(objectOf(got.body)["nodes"]), got.node)
 			if !got.isolated {
@@ -70,9 +70,9 @@ func (n *discovery) step(ctx context.Context) time.Duration {
 	}
 	next := n.due
 	if !n.write(false) {
-		next = least(next, n.writeSchedule.next())
+		next = min(next, n.writeSchedule.next())
 	}
-	return greatest(next-n.clock.now(), 0)
+	return max(next-n.clock.now(), 0)
 }
 
 // write replaces the file if the nodes have changed. It returns false if the file still has to be written.

@@ -32,7 +32,7 @@ func (g *group) usable(of *kind, zone string, now time.Duration) *pool {
 	of.inUse = poolOf(of.targets, func(one *target) bool {
 		kept := g.ejections[one]
 		if kept.lasts(now) {
-			of.expiresAt = least(of.expiresAt, kept.until)
+			of.expiresAt = min(of.expiresAt, kept.until)
 		}
 		return !kept.lasts(now)
 	})

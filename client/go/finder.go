@@ -94,9 +94,9 @@ func (f *finder) wait(ctx context.Context, stopped <-chan struct{}) {
 	}
 	most := f.config.ReadyTimeout
 	if f.list().Source == FromDisk {
-		most = least(most, f.config.ConnectTimeout)
+		most = min(most, f.config.ConnectTimeout)
 	}
-	alarm, stop := f.clock.alarm(greatest(f.began+most-f.clock.now(), 0))
+	alarm, stop := f.clock.alarm(max(f.began+most-f.clock.now(), 0))
 	defer stop()
 	select {
 	case <-f.ready:
@@ -137,9 +137,9 @@ func (f *finder) step(ctx context.Context) time.Duration {
 	}
 	next := f.due
 	if written, due := f.write(false); due {
-		next = least(next, written)
+		next = min(next, written)
 	}
-	return greatest(next-f.clock.now(), 0)
+	return max(next-f.clock.now(), 0)
 }
 
 // firstPollDone ends all waits for the first poll. f.mu is locked.

@@ -11,7 +11,7 @@ func (f *finder) tell(list *news, heard time.Duration, replacesPolls bool) {
 	defer f.mu.Unlock()
 	if list == nil {
 		if f.watched {
-			f.view.confirmed = greatest(heard, f.view.confirmed)
+			f.view.confirmed = max(heard, f.view.confirmed)
 		}
 		return
 	}
@@ -19,7 +19,7 @@ func (f *finder) tell(list *news, heard time.Duration, replacesPolls bool) {
 		f.view.tag = ""
 	}
 	f.view.forget(list.causes, list.endpoints)
-	f.view.accept(list.endpoints, greatest(heard, f.view.confirmed))
+	f.view.accept(list.endpoints, max(heard, f.view.confirmed))
 	f.polled, f.watched = true, replacesPolls && len(f.view.preserved) == 0
 	f.firstPollDone()
 	offer(f.woken, struct{}{})

@@ -1,3 +1,3 @@
 module muster.internal/muster
 
-go 1.19
+go 1.27

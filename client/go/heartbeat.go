@@ -90,9 +90,9 @@ func (h *Handle) delay() time.Duration {
 	}
 	due := h.nextHeartbeat
 	if cancelAt := h.cancelAt(); cancelAt != never {
-		due = least(due, cancelAt)
+		due = min(due, cancelAt)
 	}
-	return greatest(due-h.clock.now(), 0)
+	return max(due-h.clock.now(), 0)
 }
 
 // backOff returns how long to wait after a request without a response.
@@ -103,7 +103,7 @@ func (h *Handle) backOff(err error) time.Duration {
 	h.failures++
 	h.err = err
 	if now, cancelAt := h.clock.now(), h.cancelAt(); cancelAt > now {
-		wait = least(wait, cancelAt-now)
+		wait = min(wait, cancelAt-now)
 	}
 	return wait
 }
@@ -180,7 +180,7 @@ func (h *Handle) register(returnsAs int64) error {
 	h.caller.count(func(s *Stats) { s.Registrations++ })
 	h.accepted, h.interval = true, seconds(intervalOf(got.body))
 	if duration := numberOf(objectOf(accepted["lease"])["duration_s"]); duration > 0 {
-		h.renewal = greatest(seconds(duration)-h.interval, h.interval)
+		h.renewal = max(seconds(duration)-h.interval, h.interval)
 	}
 	h.plan()
 	h.mu.Lock()

@@ -98,7 +98,7 @@ func copyTransport(base *http.Transport, names certificateNames) *instanceTransp
 	return made
 }
 
-// limitConnecting makes a transport give up connections that no attempt waits for. Since Go 1.23 it would go on, and with
+// limitConnecting makes a transport give up connections that no attempt waits for. It would go on, and with
 // MaxConnsPerHost the next requests would wait behind them.
 func limitConnecting(transport *http.Transport, limit time.Duration) {
 	if transport.TLSHandshakeTimeout == 0 || transport.TLSHandshakeTimeout > limit {

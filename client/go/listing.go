@@ -106,9 +106,6 @@ type List struct {
 	Age       time.Duration // time since a node last confirmed the list; negative if unknown
 	// The sorted ids of listed instances that are missing from the last response for no known reason.
 	Preserved []string
-
-	// Deprecated: Use Preserved.
-	Missing []string `json:"-"`
 }
 
 // weightOf returns the metadata "weight", limited to 0 to 10000. If it is absent or cannot be read, it returns 100.

@@ -3,6 +3,7 @@ package muster
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"slices"
 	"sort"
 	"strconv"
 	"strings"
@@ -19,9 +20,6 @@ type Nodes struct {
 	Discovered  []string                 // the nodes that other nodes have named, sorted
 	Quarantined map[string]time.Duration // the nodes in quarantine, and how much of it is left
 	Current     string                   // the node that gets the next request; empty if all sent Retry-After
-
-	// Deprecated: Use Discovered.
-	Learnt []string `json:"-"`
 }
 
 type quarantine struct {
@@ -146,7 +144,7 @@ func (n *nodeSet) first(tried map[string]bool, onlyHealthy bool) (string, bool) 
 func (n *nodeSet) before(url, other string) bool {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	at, later := indexOf(n.order, url), indexOf(n.order, other)
+	at, later := slices.Index(n.order, url), slices.Index(n.order, other)
 	return at >= 0 && (later < 0 || at < later)
 }
 
@@ -209,7 +207,7 @@ func (n *nodeSet) mustWait(url string) bool {
 func (n *nodeSet) failed(url string, sent time.Duration, retryAfter string) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if indexOf(n.order, url) < 0 {
+	if !slices.Contains(n.order, url) {
 		return
 	}
 	now := n.clock.now()
@@ -222,18 +220,18 @@ func (n *nodeSet) failed(url string, sent time.Duration, retryAfter string) {
 		kept.probing = false
 		kept.failures++
 		length := n.rng.spread(doubled(n.config.Quarantine, kept.failures-1, n.config.QuarantineMax), 0.5, 1)
-		kept.since, kept.until = now, greatest(now+length, kept.retryAt)
+		kept.since, kept.until = now, max(now+length, kept.retryAt)
 	}
 	if delay := retryAfterOf(retryAfter); delay > 0 {
-		kept.retryAt = greatest(kept.retryAt, now+n.rng.spread(delay, 1, 1.2))
-		kept.until = greatest(kept.until, kept.retryAt)
+		kept.retryAt = max(kept.retryAt, now+n.rng.spread(delay, 1, 1.2))
+		kept.until = max(kept.until, kept.retryAt)
 	}
 }
 
 // retryAfterOf returns the delay of a Retry-After header in seconds. It returns 0 for a date and for other texts.
 func retryAfterOf(text string) time.Duration {
 	seconds, _ := strconv.ParseUint(strings.TrimSpace(text), 10, 16) // the greatest number if it is too large, else 0
-	return least(time.Duration(seconds)*time.Second, retryAfterMax)
+	return min(time.Duration(seconds)*time.Second, retryAfterMax)
 }
 
 // succeeded ends the quarantine. It does not shorten the delay of a Retry-After: if a request succeeds during this
@@ -272,6 +270,5 @@ func (n *nodeSet) show() Nodes {
 		}
 	}
 	shown.Current, _ = n.first(nil, false)
-	shown.fillDeprecated()
 	return shown
 }

@@ -2,6 +2,7 @@ package muster
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"sync"
 )
@@ -25,7 +26,7 @@ func (o *ownNames) add(service string) bool {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	name := escaped(service)
-	if o.given != "" || len(o.registered) == ownNamesMax || indexOf(o.registered, name) >= 0 ||
+	if o.given != "" || len(o.registered) == ownNamesMax || slices.Contains(o.registered, name) ||
 		len(strings.Join(o.registered, ","))+1+len(name) > ownNamesBytesMax {
 		return false
 	}

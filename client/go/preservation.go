@@ -53,7 +53,7 @@ func (v *view) accept(response map[string]*Endpoint, now time.Duration) {
 		for id, one := range v.known {
 			lasted, again := v.preserved[id]
 			if again {
-				lasted += least(now-v.confirmed, 2*v.poll)
+				lasted += min(now-v.confirmed, 2*v.poll)
 			}
 			if response[id] == nil && lasted < v.preserveTimeOf(one) {
 				known[id], preserved[id] = one, lasted
@@ -70,7 +70,7 @@ func (v *view) accept(response map[string]*Endpoint, now time.Duration) {
 
 func (v *view) preserveTimeOf(one *Endpoint) time.Duration {
 	if v.preserve > 0 {
-		return least(v.preserve, preserveMax)
+		return min(v.preserve, preserveMax)
 	}
-	return least(one.lease, preserveMax)
+	return min(one.lease, preserveMax)
 }

@@ -3,11 +3,13 @@ package muster
 import (
 	"fmt"
 	"log"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"net/url"
 	"os"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -85,9 +87,6 @@ type Config struct {
 	// Logf logs problems that the program can ignore. It must return soon. Default: log.Printf.
 	Logf func(format string, arguments ...any)
 
-	// Deprecated: Use Preserve.
-	Hold time.Duration
-
 	// CallerName is the name under which nodes show this program among the callers of the services that it finds.
 	// Default: the services that the client has registered.
 	CallerName string
@@ -98,11 +97,8 @@ func (c Config) complete() (_ Config, err error) {
 	if err := c.completeNodes(); err != nil {
 		return c, err
 	}
-	if err := c.completeDeprecated(); err != nil {
-		return c, err
-	}
 	if c.ClientID == "" {
-		c.ClientID = fmt.Sprintf("%016x%016x", randomBits(), randomBits())
+		c.ClientID = fmt.Sprintf("%016x%016x", rand.Uint64(), rand.Uint64())
 	}
 	for _, one := range []struct {
 		name     string
@@ -179,7 +175,7 @@ func (c *Config) completeNodes() error {
 		if err != nil {
 			return err
 		}
-		if indexOf(c.Nodes, node) < 0 {
+		if !slices.Contains(c.Nodes, node) {
 			c.Nodes = append(c.Nodes, node)
 		}
 	}
@@ -193,7 +189,7 @@ func (c *Config) completeNodes() error {
 // cluster.
 func (c *Config) names(nodes []string) bool {
 	for _, one := range nodes {
-		if indexOf(c.Nodes, one) >= 0 {
+		if slices.Contains(c.Nodes, one) {
 			return true
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"maps"
 	"time"
 )
 
@@ -54,12 +55,7 @@ func (v *view) set(known map[string]*Endpoint) {
 }
 
 func equalLists(a, b map[string]*Endpoint) bool {
-	for id, one := range a {
-		if other := b[id]; other == nil || (other != one && !bytes.Equal(other.document, one.document)) {
-			return false
-		}
-	}
-	return len(a) == len(b)
+	return maps.EqualFunc(a, b, func(x, y *Endpoint) bool { return x == y || bytes.Equal(x.document, y.document) })
 }
 
 // ------------------------------------------------------------------------------------------------ disk
@@ -157,7 +153,6 @@ func (v *view) ageless() *List {
 		for _, one := range v.sorted() {
 			v.shown.Endpoints = append(v.shown.Endpoints, *one)
 		}
-		v.shown.fillDeprecated()
 		if v.source == FromNowhere {
 			v.shown.State = Never
 		}

@@ -24,7 +24,7 @@ func (b *balancer) weigh(now time.Duration) {
 		if one.joined != never && now < one.joined+step*(warmUpSteps-1) {
 			steps := (now-one.joined)/step + 1
 			one.weight *= float64(steps) / warmUpSteps
-			b.weighAt = least(b.weighAt, one.joined+steps*step)
+			b.weighAt = min(b.weighAt, one.joined+steps*step)
 		}
 	}
 	for _, one := range b.groups {

@@ -61,13 +61,13 @@ func (w *watcher) step(ctx context.Context) {
 	if w.stream != nil {
 		events = w.stream.events
 	}
-	alarm, stop := w.clock.alarm(greatest(w.next()-w.clock.now(), 0))
+	alarm, stop := w.clock.alarm(max(w.next()-w.clock.now(), 0))
 	defer stop()
 	select {
 	case <-ctx.Done():
 	case <-w.added:
 		if w.stream != nil || w.due == notDue {
-			w.due = least(w.due, w.clock.now()+gatherTime)
+			w.due = min(w.due, w.clock.now()+gatherTime)
 		}
 	case node := <-w.responded:
 		if s := w.stream; s != nil && node != s.node && !w.avoided[node] && (s.isolated || w.caller.nodes.before(node, s.node)) {
@@ -96,7 +96,7 @@ func (w *watcher) next() time.Duration {
 	case !w.stream.synced:
 		return w.stream.sent + w.config.RequestTimeout
 	}
-	return least(w.due, w.silentAt())
+	return min(w.due, w.silentAt())
 }
 
 // silentAt returns when the stream has failed if nothing arrives.
@@ -105,7 +105,7 @@ func (w *watcher) silentAt() time.Duration {
 }
 
 // alive returns the longest time between two cursors.
-func (w *watcher) alive() time.Duration { return greatest(aliveMin, least(w.config.Poll, aliveMax)) }
+func (w *watcher) alive() time.Duration { return max(aliveMin, min(w.config.Poll, aliveMax)) }
 
 func (w *watcher) wake(ctx context.Context) {
 	now := w.clock.now()
@@ -219,7 +219,7 @@ func (w *watcher) pause(proven bool, retry time.Duration, untried bool) time.Dur
 		w.failures = 0
 	}
 	if retry > 0 {
-		return least(retry, w.config.QuarantineMax)
+		return min(retry, w.config.QuarantineMax)
 	}
 	if w.failures++; w.failures == 1 || (w.failures == 2 && untried) {
 		return w.rng.spread(spreadTime, 0, 1)

@@ -252,7 +252,7 @@ func TestANameThatNodesChange(t *testing.T) {
 	equal(t, "polled", w.polled("Straße"), true)
 }
 
-// Goal: without a stream the client polls, and an old node is not avoided. Method: nodes respond to a request for a
+// Goal: without a stream the client polls, and the node is not avoided. Method: nodes respond to a request for a
 // stream in several ways that are no stream.
 func TestNodesWithoutStreams(t *testing.T) {
 	const stream = "text/event-stream"
@@ -261,7 +261,7 @@ func TestNodesWithoutStreams(t *testing.T) {
 		status           int
 		failures         int64
 	}{
-		{"an old node", "application/json", "{}", 404, 0},
+		{"an unknown path", "application/json", "{}", 404, 0},
 		{"too many streams", "application/json", "{}", 503, 0},
 		{"another kind of response", "application/json", "{}", 200, 0},
 		{"an event that is no JSON", stream, "event: service\ndata: {\n\n", 200, 2},

@@ -1,6 +1,6 @@
 module muster.internal/prices
 
-go 1.19
+go 1.27
 
 require muster.internal/muster v0.0.0
 

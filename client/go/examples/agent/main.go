@@ -138,7 +138,7 @@ func options(arguments []string) (muster.Config, error) {
 			}
 			config.NoWatch = value == "false"
 		case name != "--eject-after" && durations[name] == nil:
-			return config, fmt.Errorf("unknown option %s; see docs/clients.md for the settings", name)
+			return config, fmt.Errorf("unknown option %s; see docs/clients/overview.md for the settings", name)
 		default:
 			var number float64
 			if err := json.Unmarshal([]byte(value), &number); err != nil {
