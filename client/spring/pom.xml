@@ -20,10 +20,20 @@
     <module>starter</module>
   </modules>
   <properties>
+    <!-- The jars run inside applications, and Spring Boot 3.5 supports Java 17. Only the build needs a newer one. -->
     <java.version>17</java.version>
     <spring-cloud.version>2025.0.0</spring-cloud.version>
     <build.into>${project.basedir}/target</build.into>
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+    <!-- The build's own tools, in place of the parent's versions. -->
+    <assertj.version>3.27.7</assertj.version>
+    <junit-jupiter.version>6.1.3</junit-jupiter.version>
+    <maven-compiler-plugin.version>3.16.0</maven-compiler-plugin.version>
+    <maven-enforcer-plugin.version>3.8.0</maven-enforcer-plugin.version>
+    <maven-install-plugin.version>3.2.0</maven-install-plugin.version>
+    <maven-jar-plugin.version>3.5.1</maven-jar-plugin.version>
+    <maven-resources-plugin.version>3.5.0</maven-resources-plugin.version>
+    <maven-surefire-plugin.version>3.7.0</maven-surefire-plugin.version>
   </properties>
   <dependencyManagement>
     <dependencies>
@@ -55,6 +65,28 @@
   </dependencies>
   <build>
     <directory>${build.into}/${project.artifactId}</directory>
+    <plugins>
+      <plugin>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <requireJavaVersion>
+                  <version>25</version>
+                </requireJavaVersion>
+                <requireMavenVersion>
+                  <version>3.10</version>
+                </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
   </build>
   <profiles>
     <!-- For muster's own tests. A newer compiler may have new warnings, which must not stop a user's build. -->
@@ -75,6 +107,13 @@
           <plugin>
             <artifactId>maven-checkstyle-plugin</artifactId>
             <version>3.6.0</version>
+            <dependencies>
+              <dependency>
+                <groupId>com.puppycrawl.tools</groupId>
+                <artifactId>checkstyle</artifactId>
+                <version>14.6.0</version>
+              </dependency>
+            </dependencies>
             <configuration>
               <configLocation>google_checks.xml</configLocation>
               <propertyExpansion>org.checkstyle.google.severity=error</propertyExpansion>

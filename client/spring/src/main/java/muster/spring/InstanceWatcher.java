@@ -15,7 +15,7 @@ final class InstanceWatcher extends Follower {
   private static final long FIRST_LIST_WAIT_MS = 2_000;
   /** A node that only lacks writes that we have seen calls itself isolated for 11 s. It is no worse than the others. */
   private static final long ISOLATED_PATIENCE_NS = TimeUnit.SECONDS.toNanos(15);
-  /** From nodes that are older or have a lower limit of names, and from proxies that find the URL too long. */
+  /** From nodes that have a lower limit of names, and from proxies that find the URL too long. */
   private static final Set<Integer> FILTER_REFUSED = Set.of(400, 414, 431);
   /** Muster-Resume is left out if it would bring a request near the 8000 bytes of some proxies. */
   private static final int RESUME_BYTES_MAX = 6_000;
@@ -132,7 +132,7 @@ final class InstanceWatcher extends Follower {
     }
   }
 
-  /** Tells the node what the last stream has left. It may send full lists all the same, as older nodes do. */
+  /** Tells the node what the last stream has left. It may send full lists all the same. */
   private void askToResume(HttpGet request, Scope scope) {
     if (scope.all() || covered.names().isEmpty() || lists.isPolled() || !wasSure) {
       return;

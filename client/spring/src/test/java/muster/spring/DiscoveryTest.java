@@ -215,7 +215,8 @@ class DiscoveryTest {
     assertThat(discovery.services(List.of("old"))).containsExactly("old");
     try (HttpExchange first = requests.take()) {
       first.getResponseHeaders().add("ETag", "W/\"1\"");
-      respond(first, """
+      respond(first,
+          """
           {"services": [{"name": "drained", "statuses": {"OUT_OF_SERVICE": 1}},
             {"name": "new", "statuses": {"UP": 1}}, {"name": "stays", "statuses": {"UP": 1, "DOWN": 1}}]}\
           """);

@@ -133,7 +133,8 @@ class DiskCacheTest {
 
   @Test
   void everyFieldOfAnInstanceSurvives() {
-    String json = """
+    String json =
+        """
         {"service": "orders", "id": "a", "vip_address": "Shop,orders", "secure_vip_address": "safe", "status": "UP", \
         "address": "::1", "host_name": "web.example", "port": 80, "secure_port": 443, "zone": "z", "app_group": "G", \
         "asg_name": "asg", "country_id": 2, "incarnation": 7, "metadata": {"te_x$t": "${größe}\\n订单"}, \

@@ -12,7 +12,8 @@ final class Events {
   private Events() {}
 
   static String instance(String service, String id, String vip, String status) {
-    return """
+    return
+        """
         {"service": "%s", "id": "%s", "vip_address": "%s", "status": "%s", "address": "127.0.0.1", \
         "host_name": "127.0.0.1", "port": 80, "lease": {"interval_s": 30, "duration_s": 90}}\
         """.formatted(service, id, vip, status);

@@ -21,7 +21,7 @@ final class Owners {
   private static final int SLOT_TRIES = 32;
   /** 2^32 divided by the golden ratio, which spreads these slots. */
   private static final int SLOT_STEP = 0x9e3779b9;
-  /** log2(1 + i / 1024) in units of 2^-32. */
+  /** The values of log2(1 + i / 1024) in units of 2^-32. */
   private static final long[] LOGS = IntStream.rangeClosed(0, 1024)
       .mapToLong(i -> Math.round(StrictMath.log(1 + i / 1024.0) / StrictMath.log(2) * 0x1p32)).toArray();
 
