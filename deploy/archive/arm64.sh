@@ -4,12 +4,13 @@
 # shellcheck shell=bash
 arm64_sysroot="${root:?}/build/sysroot/arm64"
 
-# Installs the cross compiler, and unpacks the libraries.
+# Installs the cross compiler, and unpacks GCC's library and those of Debian.
 prepare_arm64() {
   local wanted=("${library_packages[@]:?}" "${sync_packages[@]:?}" "${catch_package:?}") choices libraries=()
   install_packages "${build_packages[@]:?}" "${arm64_packages[@]:?}" "${wanted[@]}" || return
   # Of several choices, it takes the one that this system uses.
   for choices in "${wanted[@]}"; do libraries+=("$(installed_package "$choices")"); done
+  [ -d "$arm64_sysroot.gcc/arm64/lib/gcc" ] || "$root/deploy/toolchain" "$arm64_sysroot.gcc" arm64 >/dev/null || return
   "$root/deploy/archive/sysroot" arm64 "$arm64_sysroot" "${libraries[@]}"
 }
 

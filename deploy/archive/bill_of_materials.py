@@ -12,6 +12,7 @@ from typing import Any, NamedTuple
 from urllib.parse import quote
 
 COMPILED_IN = "(compiled-in)"  # in LIBRARIES, in place of a file
+RUNTIME = "libstdc++"  # in LIBRARIES, the only package that is not Debian's
 
 Json = dict[str, Any]
 
@@ -23,7 +24,7 @@ class Package(NamedTuple):
 
 
 def packages_in(top: Path) -> dict[Package, list[str]]:
-    """Returns the files of each Debian package. One that is only compiled in has none."""
+    """Returns the files of each package. One that is only compiled in has none."""
     files: dict[Package, list[str]] = defaultdict(list)
     for row in (top / "LIBRARIES").read_text(encoding="utf-8").splitlines()[1:]:
         file, *package = row.split()
@@ -36,19 +37,28 @@ def file_component(top: Path, name: str) -> Json:
     return {"type": "file", "name": name, "hashes": [{"alg": "SHA-256", "content": checksum}]}
 
 
-def package_component(top: Path, package: Package, files: list[str], system: dict[str, str]) -> Json:
+def debian_origin(package: Package, system: dict[str, str]) -> Json:
     """Debian files its advisories by source package. Grype reads that from `upstream`, and Trivy from properties."""
     source, source_version = package.source.split("=")
     version, upstream = (quote(text, safe=":") for text in (package.version, f"{source}@{source_version}"))
     url = (f"pkg:deb/{system['ID']}/{quote(package.name)}@{version}"
            f"?distro={system['ID']}-{system['VERSION_ID']}&upstream={upstream}")
+    return {"purl": url, "supplier": {"name": system["NAME"]},
+            "properties": [{"name": "aquasecurity:trivy:SrcName", "value": source},
+                           {"name": "aquasecurity:trivy:SrcVersion", "value": source_version}]}
+
+
+def gcc_origin(package: Package) -> Json:
+    return {"purl": f"pkg:generic/gcc@{package.version}", "supplier": {"name": "GNU Project"},
+            "cpe": f"cpe:2.3:a:gnu:gcc:{package.version}:*:*:*:*:*:*:*"}
+
+
+def package_component(top: Path, package: Package, files: list[str], system: dict[str, str]) -> Json:
+    origin = gcc_origin(package) if package.name == RUNTIME else debian_origin(package, system)
     return {
-        "type": "library", "bom-ref": url, "name": package.name, "version": package.version, "purl": url,
-        "supplier": {"name": system["NAME"]},
+        "type": "library", "bom-ref": origin["purl"], "name": package.name, "version": package.version, **origin,
         "description": "bundled" if files else "compiled into the programs",
         "externalReferences": [{"type": "license", "url": f"licenses/{quote(package.name)}"}],
-        "properties": [{"name": "aquasecurity:trivy:SrcName", "value": source},
-                       {"name": "aquasecurity:trivy:SrcVersion", "value": source_version}],
         "components": [file_component(top, file) for file in files],
     }
 

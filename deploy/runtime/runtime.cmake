@@ -27,4 +27,5 @@ function(muster_runtime program package)
   # The loader ignores $ORIGIN after setcap, and where /proc is not mounted. The Debian packages must work there too.
   set_property(TARGET ${program} APPEND PROPERTY INSTALL_RPATH $ORIGIN/../lib/${package} /usr/lib/${package})
   set_property(TARGET ${program} PROPERTY BUILD_WITH_INSTALL_RPATH ON)
+  target_link_options(${program} PRIVATE LINKER:--enable-new-dtags)  # so that the archive's own folder comes first
 endfunction()
