@@ -4,14 +4,28 @@
 # Each stage copies only what it needs, and the compiler keeps its cache between builds. So after an edit, only the
 # changed files are compiled.
 ARG BASE=debian:12-slim
+ARG MICROMAMBA=mambaorg/micromamba:2
 
 # ---- building
 
-FROM ${BASE} AS build-prices
+FROM ${MICROMAMBA} AS micromamba
+
+FROM ${BASE} AS build-tools
 WORKDIR /opt/muster
-COPY deploy/packages.sh deploy/
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
+COPY deploy/packages.sh deploy/toolchain deploy/
+RUN bash -c 'source deploy/packages.sh; install_packages ca-certificates'
+ENV PATH=/opt/toolchain/bin:$PATH
+
+FROM build-tools AS build-python
+RUN deploy/toolchain /opt/toolchain python
+
+FROM build-tools AS build-node
+RUN deploy/toolchain /opt/toolchain node
+
+FROM build-tools AS build-prices
+RUN deploy/toolchain /opt/toolchain go
 COPY deploy/compose/build deploy/compose/
-RUN deploy/compose/build tools-for prices
 COPY client/go client/go
 COPY deploy/compose/prices deploy/compose/prices
 RUN --mount=type=cache,target=/root/.cache/go-build deploy/compose/build prices
@@ -53,8 +67,8 @@ ENTRYPOINT ["/opt/muster/deploy/compose/name-instance"]
 CMD ["/opt/muster/build/demo/prices"]
 
 FROM runtime AS orders
-RUN deploy/compose/build runtime-of orders \
- && rm -rf /var/lib/apt/lists/*
+COPY --from=build-python /opt/toolchain /opt/toolchain
+ENV PATH=/opt/toolchain/bin:$PATH
 COPY --from=sources /opt/muster/deploy/compose/name-instance deploy/compose/
 COPY --from=sources /opt/muster/client/python client/python
 COPY --from=sources /opt/muster/deploy/compose/orders deploy/compose/orders
@@ -63,9 +77,9 @@ ENTRYPOINT ["/opt/muster/deploy/compose/name-instance"]
 CMD ["/opt/muster/deploy/compose/orders/orders.py"]
 
 FROM runtime AS shop
-RUN deploy/compose/build runtime-of shop \
- && rm -rf /var/lib/apt/lists/* \
- && install -d -m 0700 -o demo /var/cache/shop
+RUN install -d -m 0700 -o demo /var/cache/shop
+COPY --from=build-node /opt/toolchain /opt/toolchain
+ENV PATH=/opt/toolchain/bin:$PATH
 COPY --from=sources /opt/muster/deploy/compose/name-instance deploy/compose/
 COPY --from=sources /opt/muster/client/node client/node
 COPY --from=sources /opt/muster/deploy/compose/shop deploy/compose/shop

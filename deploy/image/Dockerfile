@@ -1,13 +1,19 @@
 # The image with musterd, muster and muster-sync. From the top of the checkout:
 # docker build -f deploy/image/Dockerfile -t muster .
 #
-# It installs the Debian packages, so scanners see every library. The compiler keeps its cache between builds.
+# It installs the Debian packages, so scanners see Debian's libraries. The compiler keeps its cache between builds.
 ARG BASE=debian:12-slim
+ARG MICROMAMBA=mambaorg/micromamba:2
+
+FROM ${MICROMAMBA} AS micromamba
 
 FROM ${BASE} AS build-musterd
 WORKDIR /opt/muster
-COPY deploy/packages.sh deploy/
-RUN bash -c 'source deploy/packages.sh; install_packages "${build_packages[@]}" "${package_packages[@]}" "${sync_packages[@]}"'
+COPY --from=micromamba /bin/micromamba /usr/local/bin/
+COPY deploy/packages.sh deploy/toolchain deploy/
+RUN bash -c 'source deploy/packages.sh; install_packages ca-certificates "${build_packages[@]}" "${package_packages[@]}" "${sync_packages[@]}"' \
+ && deploy/toolchain /opt/toolchain
+ENV PATH=/opt/toolchain/bin:$PATH
 COPY CMakeLists.txt CMakePresets.json LICENSE ./
 COPY client/cpp client/cpp
 COPY client/cli client/cli
@@ -19,6 +25,7 @@ COPY docs docs
 COPY deploy/CMakeLists.txt deploy/build.sh deploy/install_by_prefix.cmake deploy/musterd.8 deploy/musterd.service.in deploy/package deploy/release.sh deploy/
 COPY deploy/debian deploy/debian
 COPY deploy/monitoring deploy/monitoring
+COPY deploy/runtime deploy/runtime
 COPY deploy/sync deploy/sync
 RUN --mount=type=cache,target=/root/.cache/ccache deploy/package && deploy/package --sync
 

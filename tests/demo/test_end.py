@@ -78,7 +78,9 @@ class End(unittest.TestCase):
         """The daemon has another name, the checkout belongs to another user, and http_proxy names a port where nothing
         listens. The health checks must not use this proxy: `prices` starts only after they have passed."""
         with tempfile.TemporaryDirectory(prefix="muster-demo-daemon-") as folder:
-            daemon = shutil.copy(MUSTERD, os.path.join(folder, "another"))
+            os.mkdir(f"{folder}/bin")
+            os.symlink(os.path.abspath(f"{MUSTERD}/../../lib"), f"{folder}/lib")  # for its libstdc++
+            daemon = shutil.copy(MUSTERD, f"{folder}/bin/another")
 
             def runs(pids):
                 self.assertEqual([os.readlink(f"/proc/{pid}/exe") for pid in pids].count(daemon), 3)

@@ -11,6 +11,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
+sys.path.append("/usr/lib/python3/dist-packages")  # Debian's PyYAML works with any Python
+
 import yaml
 
 import dockerfile
@@ -162,7 +164,8 @@ class Images(unittest.TestCase):
         self.stages.update(production)
 
     def test_all_stages_have_the_same_base_which_is_an_argument(self):
-        self.assertEqual(self.stages.arguments, {"BASE": "debian:12-slim"})
+        self.assertEqual(self.stages.arguments, {"BASE": "debian:12-slim", "MICROMAMBA": "mambaorg/micromamba:2"})
+        self.assertEqual(self.stages.pop("micromamba").base, "${MICROMAMBA}")
         for stage in self.stages.values():
             self.assertTrue(stage.base == "${BASE}" or stage.base in self.stages, stage.name)
 
@@ -195,22 +198,24 @@ class Images(unittest.TestCase):
             stages = self.stages.line_of(BUILDS[one["image"]]["target"])
             self.assertFalse([stage.name for stage in stages if stage.name.startswith("build-")])
 
-    def test_only_debian_packages_are_downloaded(self):
+    def test_only_apt_and_deploy_toolchain_download(self):
         for stage in self.stages.values():
             self.assertEqual(stage.positions("ADD"), [])
             for command in stage.commands():
                 self.assertNotRegex(command, r"\b(curl|wget|git|npm|pip|go)\b (?!.*runtime-of)")
 
     def test_the_dockerfile_uses_only_scripts_that_are_tested(self):
-        """`tests/run package` runs deploy/package, and the walk runs deploy/compose/build. The others install packages, or make users and folders."""
-        allowed = (r"deploy/package( --sync)?|deploy/compose/build (prices|tools-for prices|runtime-of (health|secret|orders|shop|cache|prometheus))"
+        """`tests/run package` runs deploy/package, the walk deploy/compose/build, and `tests/run portable` deploy/toolchain.
+        The others install packages, or make users and folders."""
+        allowed = (r"deploy/package( --sync)?|deploy/compose/build (prices|runtime-of (health|secret|cache|prometheus))"
+                   r"|deploy/toolchain /opt/toolchain( go| node| python)?"
                    r"|bash -c 'source deploy/packages\.sh; install_packages [^;]*'|apt-get (update|clean)"
                    r"|DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /mnt/musterd_\*\.deb /mnt/muster-sync_\*\.deb ca-certificates curl")
         small = r"rm -rf /var/lib/apt/lists/\*( /etc/muster/\*)?|(groupmod|usermod|useradd) --(system|[gu]id 10001) .*|install -d -m 07(00|50|55) .*|chmod -R a\+rX \."
         for stage in self.stages.values():
             for command in stage.commands():
                 self.assertRegex(command, rf"^({allowed}|{small})$")
-        for script in ("deploy/package", "deploy/compose/build"):
+        for script in ("deploy/package", "deploy/toolchain", "deploy/compose/build"):
             self.assertTrue(os.access(ROOT / script, os.X_OK), script)
 
     def test_an_edit_does_not_repeat_the_whole_build(self):
@@ -220,14 +225,14 @@ class Images(unittest.TestCase):
             copied = " ".join(stage.all("COPY")).split()
             self.assertFalse({".", "deploy", "client", "tests"} & set(source for source in copied if source != "./"), name)
             tools, compile_step = stage.all("RUN")
-            self.assertRegex(tools, "tools-for|install_packages")
+            self.assertRegex(tools, "deploy/toolchain")
             self.assertIn("--mount=type=cache,target=/root/.cache/", compile_step)
 
     def test_cmake_can_configure_the_daemon_with_the_copied_files(self):
         with tempfile.TemporaryDirectory(prefix="muster-image-") as folder:
             for copied in self.stages["build-musterd"].all("COPY"):
                 *sources, target = copied.split()
-                for source in sources:
+                for source in () if copied.startswith("--from=") else sources:
                     if (ROOT / source).is_dir():
                         shutil.copytree(ROOT / source, os.path.join(folder, target), dirs_exist_ok=True)
                     else:

@@ -64,7 +64,7 @@ class Pod(threading.Thread):
         self.kubelet.network.unplug(self.address)
 
     def _variables(self):
-        variables = {"PATH": "/image:/usr/bin"}
+        variables = {"PATH": "/image/bin:/usr/bin"}
         for one in self.container["env"]:
             if source := one.get("valueFrom", {}).get("secretKeyRef"):
                 secret = self.api.request("GET", f"/api/v1/namespaces/{self.namespace}/secrets/{source['name']}")
@@ -179,9 +179,9 @@ class Kubelet(threading.Thread):
         super().__init__(daemon=True)
         self.api, self.network, self.folder = api, network, Path(folder)
         self.image = self.folder / "image"
-        self.image.mkdir(parents=True)
-        for name in ("musterd", "muster"):
-            shutil.copyfile(Path(musterd.binary()).with_name(name), self.image / name)
+        for name in ("bin/musterd", "bin/muster", "lib/musterd/libstdc++.so.6"):
+            (self.image / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copyfile(Path(musterd.binary()).parents[1] / name, self.image / name)
             (self.image / name).chmod(0o755)
         self.pods, self.stopping = {}, threading.Event()  # by uid, including those that have ended
         network.name({})

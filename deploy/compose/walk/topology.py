@@ -2,7 +2,10 @@
 import dataclasses
 import os
 import re
+import sys
 from pathlib import Path
+
+sys.path.append("/usr/lib/python3/dist-packages")  # Debian's PyYAML works with any Python
 
 import yaml
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Goal: the workflows for GitHub only call our scripts, and these publish under the repository's own name.
-Method: the scripts run in a copy, with stand-ins for docker, gh, git and deploy/package that note their arguments."""
+Method: the scripts run in a copy, with stand-ins for docker, gh, git and the scripts of deploy that note their
+arguments."""
 import os
 import re
 import shutil
@@ -21,6 +22,8 @@ STAND_INS = {
                     '|| { shift; exec "$@"; }; done;; esac',
     "tools/gh": "cat >input",
     "tools/git": "",
+    "tools/micromamba": "",
+    "deploy/toolchain": "",
     "deploy/package": 'mkdir -p build/package; cd build/package; touch a.deb a.tar.gz a.tar.gz.sha256 cpack.log; '
                       '[ "$*" != "${FAILING:-none}" ]',
 }
@@ -62,6 +65,7 @@ class Release(unittest.TestCase):
     def test_the_draft_gets_all_packages_and_archives_and_the_newest_changes(self):
         calls, _ = self.release("files")
         self.assertNotIn("--privileged", calls[0])
+        self.assertIn("toolchain /opt/toolchain c++", calls)
         self.assertEqual([call.removeprefix("package ") for call in calls if call.startswith("package")],
                          ["", "--client", "--sync", "--archive", "--archive --arch arm64"])
         (call,), _ = self.release("draft")

@@ -1,7 +1,7 @@
-# The image of the pods that call and are called. The test brings their programs: any image with Python 3.9 or later,
-# Java 17 or later and a shell will do.
-ARG BASE=debian:12-slim
+# The image of the pods that call and are called. The test brings their programs: any image with Python 3.15, Java 17 or
+# later and a shell will do.
+ARG BASE=mambaorg/micromamba:2
 FROM ${BASE}
-RUN apt-get update \
- && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends python3 default-jre-headless \
- && rm -rf /var/lib/apt/lists/*
+RUN micromamba install --yes --name base --override-channels --channel conda-forge python=3.15 openjdk=25 \
+ && micromamba clean --all --yes
+ENV PATH=/opt/conda/bin:$PATH
