@@ -22,6 +22,7 @@ test_packages=(
   python3-h2  # for tests/support/nacos_grpc.py
   iproute2  # for tests/support/isolated
   dpkg-dev  # for a packager's flags
+  'g++-12|g++-14'  # too old: the tests check what its users are told
   bind9-dnsutils  # for tests/support/dig.py
 )
 # For deploy/package. dpkg-shlibdeps finds the libraries that the program needs; it uses `file`.

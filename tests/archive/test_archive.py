@@ -80,10 +80,11 @@ class Contents(unittest.TestCase):
         listed = {one["name"]: one["version"] for one in self.bill()["components"] if one["type"] == "library"}
         rows = [line.split() for line in (self.top / "LIBRARIES").read_text().splitlines()[1:]]
         self.assertEqual(listed, {package: version for _, package, version, _ in rows})
-        for name in ("libboost", "libcli11-dev", "libprotozero-dev", "libtomlplusplus-dev", "libfmt-dev", "libstdc++-",
+        for name in ("libboost", "libcli11-dev", "libprotozero-dev", "libtomlplusplus-dev", "libfmt-dev", "libstdc++",
                      "libzookeeper-mt2"):
             self.assertTrue(any(package.startswith(name) for package in listed), name)
         self.assertEqual([package for package in listed if "catch2" in package or "linux-libc" in package], [])
+        self.assertGreaterEqual(int(listed["libstdc++"].partition(".")[0]), 16)
         if self.architecture == NATIVE:
             self.assertEqual(listed["libssl-dev"], output_of("dpkg-query", "-Wf${Version}", "libssl-dev"))
 
@@ -91,6 +92,11 @@ class Contents(unittest.TestCase):
         for program in PROGRAMS:
             self.assertEqual(hardening.missing_in(self.top / "libexec" / program), [], program)
             self.assertEqual(hardening.missing_in_layout(self.top / "bin" / program), [], program)
+
+    def test_no_program_or_library_looks_into_a_folder_of_the_build(self):
+        for file in (file for name in ("bin", "lib", "libexec") for file in (self.top / name).iterdir() if file.is_file()):
+            for folders in re.findall(r"\(R(?:UN)?PATH\).*\[(.*)\]", hardening.read_elf(file, "--dynamic")):
+                self.assertRegex(folders, r"^\$ORIGIN[^:]*(:/usr/lib/muster[^:]*)?$", file)
 
     def test_each_program_has_the_version_in_the_name(self):
         for program in PROGRAMS:
@@ -197,7 +203,7 @@ class InRoot:
 
 
 class Debian13(InRoot, unittest.TestCase):
-    system = ROOT / "build/archive/debian-13"
+    system = ROOT / "build/archive/trixie"
 
     def ca_path(self):
         name = output_of("openssl", "x509", "-hash", "-noout", "-in", self.credentials.authority.file).strip()

@@ -2,6 +2,7 @@
 """Goal: nodes for arm64 and for x86-64 work together, and can take over each other's data.
 Method: run both archives, that for arm64 under qemu. `tests/run arm64` provides the namespaces."""
 import os
+import shutil
 import tempfile
 import unittest
 from pathlib import Path
@@ -11,6 +12,7 @@ import archives  # also adds the other folders of tests to the path
 import cluster
 import killed
 import musterd
+import roots
 import test_archive
 from archives import PROGRAMS, SECONDS, output_of
 from check_targets import HttpTarget
@@ -42,6 +44,19 @@ class Contents(test_archive.Contents):
         files = [self.top / folder / name for folder in ("bin", "libexec") for name in PROGRAMS]
         for file in [*files, *(self.top / "lib").iterdir()]:
             self.assertRegex(output_of("readelf", "--file-header", file), "Machine: +AArch64", file)
+
+
+class EmptyRoot(unittest.TestCase):
+    def test_a_node_and_the_cli_need_nothing_from_this_machine(self):
+        shared, scratch, empty = (Path(self.enterContext(tempfile.TemporaryDirectory())) for _ in range(3))
+        self.enterContext(mock.patch.object(tempfile, "tempdir", str(shared)))
+        inside = [shutil.which("chroot"), str(self.enterContext(roots.Root(empty, scratch, shared)).path)]
+        folder = archives.unpack("arm64", shared) / "bin"
+        node = self.enterContext(archives.Node([*inside, str(folder / "musterd")], cluster.free_port()))
+        killed.register(node, "größe")
+        listed = output_of(*inside, folder / "muster", "instances", "db", MUSTER_NODES=f"http://127.0.0.1:{node.port}")
+        self.assertIn("größe", listed)
+        self.assertIn("muster-sync", output_of(*inside, folder / "muster-sync", "--help"))
 
 
 class MixedCluster(unittest.TestCase):

@@ -2,6 +2,7 @@
 """Goal: after `deploy/package --client` and apt-get, the examples in docs/clients/cpp.md work as they are.
 Method: dpkg installs the packages in a copy of this system, which also runs the daemon. The exit code is as in
 test_package.py."""
+import os
 import subprocess
 import sys
 import tempfile
@@ -39,7 +40,7 @@ class ClientPackages(unittest.TestCase):
         files = [path for path in packages.listing(made("libmuster0")) if not path.endswith("/")]
         self.assertEqual([path for path in files if "/doc/" not in path and "libmuster.so.0" not in path], [])
 
-    def test_the_shared_library_is_hardened_and_the_static_one_is_for_any_compiler(self):
+    def test_the_shared_library_is_hardened_and_the_static_one_needs_no_optimiser_at_link_time(self):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         for name in ("libmuster0", "libmuster-dev"):
             subprocess.run(["dpkg-deb", "--extract", made(name), folder], check=True)
@@ -64,7 +65,7 @@ class ClientPackages(unittest.TestCase):
             system.write(f"/srv/shop/{name}", text)
         with_pkg_config = languages.example("cpp", "sh", "pkg-config")
         for command in (f"{with_pkg_config}./shop", "cmake -B build && cmake --build build && build/shop"):
-            output = system.run("sh", "-c", f"cd /srv/shop && {command}").stdout
+            output = system.run(f"PATH={os.environ['PATH']}", "sh", "-c", f"cd /srv/shop && {command}").stdout  # for GCC 16
             self.assertTrue(output.endswith("127.0.0.1:9001\n"), output)
 
 

@@ -42,6 +42,7 @@ class Contents(unittest.TestCase):
             *(f"/usr/share/doc/musterd/{page.relative_to(packages.ROOT / 'docs')}"
               for page in (packages.ROOT / "docs").rglob("*") if page.is_file()),
             "/usr/share/muster/monitoring/alerts.yml", "/usr/share/muster/monitoring/dashboard.json",
+            "/usr/lib/musterd/libstdc++.so.6", "/usr/share/doc/musterd/copyright.libstdc++",
             "/usr/share/doc/musterd/copyright", "/usr/share/doc/musterd/changelog.Debian.gz", *OF_THE_COMMAND})
 
     def test_only_root_owns_and_writes_its_files(self):

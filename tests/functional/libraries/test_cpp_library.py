@@ -60,6 +60,12 @@ class Library(musterd.DaemonTest):
             file = self.path(f"{header}.source", f"#include <muster/{header}>\n")
             self.run_all(f"{compiler} -fsyntax-only -Wall -Wextra -Wpedantic -Wconversion -Werror $(pkg-config --cflags muster) {file}")
 
+    def test_an_old_compiler_is_told_what_to_install(self):
+        old = min(Path("/usr/bin").glob("g++-1[2-5]"))
+        file = self.path("old.cpp", "#include <muster/client.hpp>\n")
+        said = self.run_all(f"! {old} -std=c++20 -E -o /dev/null $(pkg-config --cflags muster) {file} 2>&1")
+        self.assertIn("needs GCC 16", said)
+
     def test_the_example_of_the_admin_registers_drains_and_watches(self):
         self.path("tool.cpp", languages.example("cpp", "cpp", "muster/admin.hpp"))
         output = self.run_all("g++ -std=c++20 $CXXFLAGS -o tool tool.cpp $(pkg-config --cflags --libs muster)", "./tool",

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
-"""Goal: the scripts that build muster work in a copied checkout, and show the time that is left.
-Method: the functions of deploy/build.sh build a tiny project, and read output of ninja."""
+"""Goal: the scripts that build muster work in a copied checkout, and show the time that is left. Old tools get a
+message that says what to install.
+Method: the functions of deploy/build.sh build a tiny project, and read output of ninja. Plain CMake gets Debian's g++."""
 import os
 import shutil
 import subprocess
@@ -14,7 +15,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 import musterd
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
-PROJECT = """cmake_minimum_required(VERSION 3.25)
+PROJECT = """cmake_minimum_required(VERSION 4.4)
 project(small LANGUAGES NONE)
 add_custom_target(greeting COMMAND echo built in ${CMAKE_SOURCE_DIR})
 """
@@ -78,6 +79,35 @@ class Build(unittest.TestCase):
             code, output = run('configure_build "$1" "$1/build"', folder)
             self.assertNotEqual(code, 0)
             self.assertIn("does not appear to contain CMakeLists.txt", output)
+
+
+class OldTools(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def refusal(self, *command, **variables):
+        done = subprocess.run(command, env={**os.environ, **variables}, capture_output=True, text=True, check=False)
+        self.assertNotEqual(done.returncode, 0, done.stdout)
+        return " ".join(done.stderr.split())
+
+    def test_plain_cmake_says_what_to_install_for_an_old_compiler(self):
+        old = min(Path("/usr/bin").glob("g++-1[2-5]"))
+        said = self.refusal("cmake", "-S", ROOT, "-B", self.folder, CXX=str(old))
+        self.assertRegex(said, r"\(GNU 1[2-5]\..* is too old\. Install GCC 16 .*deploy/toolchain .*--fresh")
+
+    def test_an_old_cmake_says_what_to_install(self):
+        script = self.folder / "old.cmake"
+        script.write_text(f'set(CMAKE_VERSION 3.25.1)\ninclude("{ROOT}/CMakeLists.txt")\n', encoding="utf-8")
+        self.assertRegex(self.refusal("cmake", "-P", script), r"CMake 3\.25\.1 is too old\. Install CMake 4\.4 .*deploy/toolchain")
+
+    def test_the_script_that_installs_them_checks_its_input_before_it_writes(self):
+        script, target = f"{ROOT}/deploy/toolchain", self.folder / "tools"
+        self.assertIn("deploy/toolchain FOLDER", self.refusal(script))
+        self.assertIn("no part 'gcc'", self.refusal(script, target, "c++", "gcc"))
+        for name in ("bash", "dirname", "realpath"):
+            (self.folder / name).symlink_to(shutil.which(name))
+        self.assertIn("micromamba is missing", self.refusal(script, target, PATH=str(self.folder)))
+        self.assertFalse(target.exists())
 
 
 if __name__ == "__main__":

@@ -89,7 +89,7 @@ class Flags(unittest.TestCase):
         for words in self.configure_shipped():
             self.assertEqual([word for word in words if word.startswith(("-O", "-fno-tree", "-fno-ipa"))], ["-O2"])
             self.assertLessEqual(set(STACK), set(words))
-            self.assertRegex(last(words, "-D_FORTIFY_SOURCE"), "=[23]$")
+            self.assertRegex(last(words, "-D_FORTIFY_SOURCE"), "=3$")
             is_installed = any(folder in words[words.index("-o") + 1] for folder in INSTALLED_LIBRARIES)
             self.assertEqual(last(words, "-flto") is None, is_installed, words)
         for target in (*PROGRAMS, "muster_c", "muster_launcher"):

@@ -21,6 +21,7 @@ import musterd
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)))))
 LAST_LINE = "Ctrl-C stops all nodes"
+ADVICE = "Install GCC 16 and CMake 4.4, or later ones. deploy/toolchain installs both"
 
 
 def instance(port, name):
@@ -81,8 +82,8 @@ class Quickstart(unittest.TestCase):
 class OtherSystems(unittest.TestCase):
     """The scripts run in a tiny project, with a PATH that has only some programs. Scripts stand in for those of apt."""
 
-    PROGRAMS = "bash sh env cat cmake curl dirname find flock grep head make mkdir mktemp nproc rm sed setsid sleep sort tr"
-    PROJECT = "cmake_minimum_required(VERSION 3.25)\nproject(small LANGUAGES NONE)\n"
+    PROGRAMS = "bash sh env c++ cat cmake curl dirname find flock grep head make mkdir mktemp nproc rm sed setsid sleep sort tr"
+    PROJECT = "cmake_minimum_required(VERSION 4.4)\nproject(small LANGUAGES NONE)\n"
     LACKING = PROJECT + "find_package(Boost 99 REQUIRED)\n"
 
     def setUp(self):
@@ -112,8 +113,8 @@ class OtherSystems(unittest.TestCase):
                               env={"PATH": str(self.tools), **variables}, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True, timeout=120, check=False)
 
-    def assert_offers_the_demo(self, project, *reasons):
-        done = self.quickstart(project)
+    def assert_offers_the_demo(self, project, *reasons, **variables):
+        done = self.quickstart(project, **variables)
         self.assertEqual(done.returncode, 1, done.stdout)
         for reason in reasons:
             self.assertIn(reason, done.stdout)
@@ -142,9 +143,24 @@ class OtherSystems(unittest.TestCase):
 
     def test_a_missing_or_old_cmake_is_named(self):
         self.stand_in("cmake", "echo cmake version 3.9.1")
-        self.assert_offers_the_demo(self.PROJECT, "CMake 3.9.1 is too old; 3.25 is needed")
+        self.assert_offers_the_demo(self.PROJECT, "CMake 3.9.1 is too old", ADVICE)
         (self.tools / "cmake").unlink()
-        self.assert_offers_the_demo(self.PROJECT, "cmake is missing")
+        self.assert_offers_the_demo(self.PROJECT, "cmake is missing", ADVICE)
+
+    def test_a_missing_compiler_is_named_before_anything_is_installed(self):
+        self.with_apt()
+        (self.tools / "c++").unlink()
+        self.assert_offers_the_demo(self.PROJECT, "c++ is missing", ADVICE)
+        self.assertFalse((self.root / "asked").exists())
+
+    def test_an_old_compiler_is_named_and_forgotten_once_it_is_replaced(self):
+        start, found, _ = Path(ROOT, "CMakeLists.txt").read_text(encoding="utf-8").partition("\nset(CMAKE_CXX_STANDARD ")
+        self.assertTrue(found)
+        for name in ("as", "ld"):
+            (self.tools / name).symlink_to(shutil.which(name))
+        (self.tools / "old-g++").symlink_to(min(Path("/usr/bin").glob("g++-1[2-5]")))
+        self.assert_offers_the_demo(start, "old-g++ (GNU 1", "too old. Install GCC 16", "deploy/toolchain", CXX="old-g++")
+        self.assertIn("Building musterd", self.quickstart(start).stdout)
 
     def test_nothing_is_installed_on_a_system_that_is_too_old(self):
         self.with_apt()
@@ -155,7 +171,7 @@ class OtherSystems(unittest.TestCase):
         self.with_apt()
         self.stand_in("apt-cache", 'echo "  Candidate: 1"')
         self.assertIn("Building musterd", self.quickstart(self.PROJECT).stdout)
-        self.assertRegex((self.root / "asked").read_text(encoding="utf-8"), "update\n.* install .* cmake .* curl\n")
+        self.assertRegex((self.root / "asked").read_text(encoding="utf-8"), "update\n.* install .* ninja-build .* curl\n")
 
     def test_a_user_without_sudo_gets_no_list_of_packages(self):
         self.with_apt(user=1000)
