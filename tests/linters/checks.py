@@ -63,7 +63,7 @@ def clang_tidy(root, build, paths, included=()):
     if not commands:  # clang-tidy would skip every file, and succeed
         raise tools.ToolError(f"{database} has no commands")
     # The commands are for g++, which also judges the compiler warnings. -w turns clang's own off.
-    command = [tools.clang_tidy(), "--quiet", f"--config-file={tools.ROOT / '.clang-tidy'}",
+    command = ["clang-tidy-22", "--quiet", f"--config-file={tools.ROOT / '.clang-tidy'}",
                "--header-filter=.*", "--extra-arg=-w", "--extra-arg=-Wno-unknown-warning-option",
                *(f"--extra-arg={word}" for word in ("-Xclang", "-analyzer-config", "-Xclang", "mode=shallow"))]
 
@@ -87,14 +87,17 @@ def clang_tidy(root, build, paths, included=()):
             print(f"  clang-tidy: {len(jobs) - len(left)} of {len(jobs)} runs after {time.monotonic() - began:.0f} s; "
                   "the longest come first", flush=True)
     found = only_in({*paths, *included}, (Finding(*row) for job in jobs for row in job.result()))
-    return [finding for finding in found if not is_about_three_way_comparison(root, finding)]
+    return [finding for finding in found if not is_about_default_of_member(root, finding)]
 
 
-def is_about_three_way_comparison(root, finding):
-    """clang-tidy 14 takes the 0 that the result of <=> is compared with for a null pointer, even in `= default`."""
-    if "[modernize-use-nullptr" not in finding.message:
+def is_about_default_of_member(root, finding):
+    """The `{}` in `std::string name{};` is needed: without it, g++ warns of each initializer that omits the member.
+
+    No option limits the check to the lists of constructors.
+    """
+    if "[readability-redundant-member-init" not in finding.message:
         return False
-    return b"<=>" in (root / finding.path).read_bytes().splitlines()[finding.line - 1]
+    return b"{};" in (root / finding.path).read_bytes().splitlines()[finding.line - 1]
 
 
 def ruff(root, _build, paths):
@@ -180,7 +183,8 @@ def go_vet(root, _build, paths):
 
 
 def checkstyle(root, _build, paths):
-    command = ["checkstyle", "-c", tools.HERE / "checkstyle.xml", *paths]
+    command = ["java", "--class-path", tools.java_libraries() / "*", "com.puppycrawl.tools.checkstyle.Main",
+               "-c", tools.HERE / "checkstyle.xml", *paths]
     return only_in(paths, parse(tools.execute(command, root, range(256)), CHECKSTYLE_LINE, root))
 
 

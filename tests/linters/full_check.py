@@ -7,7 +7,7 @@ import tools
 
 RECORD = "tests/linters/last_full_check.txt"
 # After a change in one of these, an unchanged file may have findings.
-SETTINGS = {".clang-tidy", "tests/linters/checks.py", "tests/linters/checkstyle.xml"}
+SETTINGS = {".clang-tidy", "tests/linters/checks.py"}
 
 
 def changed_since(root, commit):

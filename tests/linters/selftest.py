@@ -64,7 +64,7 @@ def lint(new, old=None, moved=None, in_one_batch=False, is_full=False):
             write(root, {"out/Unity/all.cxx": "".join(f'#include "{root / path}"\n' for path in sources)})
             sources = ["out/Unity/all.cxx"]
         commands = [{"directory": str(root / "out"), "file": str(root / path),
-                     "command": f"g++ -std=c++20 -Werror -Wno-maybe-uninitialized -I{root} -c {root / path}"}
+                     "command": f"g++ -std=c++23 -Werror -Wno-maybe-uninitialized -I{root} -c {root / path}"}
                     for path in sources]
         write(root, {
             **new, **moved,
@@ -159,19 +159,20 @@ class Verdicts(unittest.TestCase):
             with self.subTest(ending=ending), tempfile.TemporaryDirectory() as name:
                 folder = Path(name)
                 (folder / "git").symlink_to(shutil.which("git"))
-                programs = ("clang-tidy", "node", "ruff", "mypy", "gofmt", "go", "checkstyle", "cargo")
+                programs = ("clang-tidy-22", "node", "ruff", "mypy", "gofmt", "go", "java", "cargo")
                 for program in programs if ending else ():
                     write(folder, {program: f"#!/bin/sh\n{ending}\n"})
                     (folder / program).chmod(0o755)
                 with (mock.patch.dict(os.environ, PATH=name),
-                      mock.patch.multiple(tools, python_tool=folder.joinpath, node_modules=folder.absolute)):
+                      mock.patch.multiple(tools, python_tool=folder.joinpath, node_modules=folder.absolute,
+                                          java_libraries=folder.absolute)):
                     code, output = lint({"a.py": "", "a.js": "", "a.cpp": "", "a.go": "", "A.java": "", "a.rs": ""})
                 self.assertEqual((code, output.count(" could not run: ")), (1, 8), output)
 
-    def test_a_defaulted_three_way_comparison_passes(self):
-        source = "#include <compare>\nstruct A {\n  int a;\n  auto operator<=>(const A&) const = default;\n};\n"
-        code, output = lint({"a.cpp": source + "bool less(A x, A y) { return x < y; }\n"})
-        self.assertEqual((code, output.splitlines()[-1]), (0, "2 passed, 0 failed"), output)
+    def test_a_member_may_have_an_empty_default_but_no_redundant_initializer_in_a_constructor(self):
+        source = "struct A {\n  A();\n};\nstruct B {\n  A a{};\n};\nstruct C {\n  C() : a{} {}\n  A a;\n};\n"
+        _, output = lint({"a.cpp": source})
+        self.assertEqual(re.findall(r"(?m)^a.cpp:(\d+): .*redundant-member-init", output), ["8"], output)
 
     def test_findings_in_a_batch_name_their_own_file_and_line(self):
         new = {"a/first.cpp": '#include "first.hpp"\n' + CPP.replace("NAME", "first").rstrip(),

@@ -1,4 +1,4 @@
-"""Runs the tools, and installs the pinned ones from PyPI, npm and conda-forge on first use."""
+"""Runs the tools, and installs the pinned ones from PyPI, npm, Maven Central and conda-forge on first use."""
 import shutil
 import subprocess
 import sys
@@ -39,13 +39,6 @@ def git_paths(root, *arguments):
     return set(git(root, *arguments).split("\0")) - {""}
 
 
-def clang_tidy():
-    found = shutil.which("clang-tidy")
-    if not found:
-        raise ToolError("clang-tidy is not installed")
-    return found
-
-
 def python_tool(name):
     """Returns the path of ruff or mypy."""
     folder = INSTALLED / "python"
@@ -63,6 +56,16 @@ def node_modules():
         ["npm", "ci", "--ignore-scripts", "--no-audit", "--no-fund"],
     ])
     return folder / "node_modules"
+
+
+def java_libraries():
+    """Returns the folder with checkstyle's jars."""
+    folder = INSTALLED / "java"
+    install(folder, ["pom.xml"], "", [
+        ["mvn", "--quiet", "--batch-mode", "-Dmaven.repo.local=repository", "-DoutputDirectory=jars",
+         "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies"],
+    ])
+    return folder / "jars"
 
 
 def actionlint():
