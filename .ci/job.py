@@ -1,7 +1,6 @@
 """Runs the command of one part, and measures what it costs."""
 import contextlib
 import os
-import select
 import shlex
 import signal
 import subprocess
@@ -13,6 +12,7 @@ from costs import Cost
 from part import Part, Stage
 
 PAGES_IN_MIB = 2**20 // os.sysconf("SC_PAGE_SIZE")
+PAUSE_S = 0.05  # between two looks at whether a part has ended
 STOP_S = 5
 
 
@@ -57,9 +57,12 @@ class Job:
     def note_memory(self, processes: Processes) -> None:
         self._peak_mib = max(self._peak_mib, processes.memory_mib(self._process.pid))
 
+    def _has_ended(self) -> bool:
+        return bool(os.waitid(os.P_PID, self._process.pid, os.WEXITED | os.WNOHANG | os.WNOWAIT))
+
     def result(self) -> tuple[bool, Cost] | None:
         """Once the command has ended, returns whether it has passed, and its cost. Ends what it has left running."""
-        if not os.waitid(os.P_PID, self._process.pid, os.WEXITED | os.WNOHANG | os.WNOWAIT):
+        if not self._has_ended():
             return None
         os.killpg(self._process.pid, signal.SIGKILL)  # before the wait, which frees the group's id for other processes
         _, status, usage = os.wait4(self._process.pid, 0)
@@ -71,8 +74,9 @@ class Job:
         """Gives the command some seconds to clean up. Then kills its processes, also those outside its group."""
         processes = Processes().tree_of(self._process.pid)
         os.killpg(self._process.pid, signal.SIGTERM)
-        with open(os.pidfd_open(self._process.pid), "rb", buffering=0) as ended:
-            select.select([ended], [], [], STOP_S)
+        deadline = time.monotonic() + STOP_S
+        while not self._has_ended() and time.monotonic() < deadline:
+            time.sleep(PAUSE_S)
         for pid in (-self._process.pid, *processes):
             with contextlib.suppress(ProcessLookupError, PermissionError):
                 os.kill(pid, signal.SIGKILL)

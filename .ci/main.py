@@ -21,13 +21,12 @@ import time
 import checkout
 import costs
 import parts
-from job import Job, Processes
+from job import PAUSE_S, Job, Processes
 from marks import Marks
 from part import Part, Stage, with_needs
 from report import Report, Verdict
 from schedule import Schedule
 
-PAUSE_S = 0.05  # between two looks at whether a part has ended
 MEMORY_PAUSE_S = 2
 # They would change what the parts test.
 FOREIGN_VARIABLES = re.compile("SEED|ROUNDS|ROUTE|MUSTERD|MUSTER_(BUILD|SIM_.*)|SYNC_PROGRAM|NACOS_AGENTS|UPGRADE_.*")

@@ -6,7 +6,7 @@ from part import Pace, Part, Stage
 EVERYTHING = ("",)
 SCRIPTS = ("tests/run", "deploy/*.sh", "tests/support/*.sh", "tests/support/isolated")
 HARNESS = ("tests/support/", "tests/functional/*.py", "tests/functional/thin_clients/")
-CMAKE = ("CMakeLists.txt", "CMakePresets.json")
+CMAKE = ("CMakeLists.txt", "CMakePresets.json", "deploy/runtime/")
 DAEMON = (*CMAKE, "proto/", "config/", "server/", "docs/troubleshooting.md")  # the console includes that page
 CPP_CLIENT = (*CMAKE, "proto/", "client/cpp/", "client/cli/")
 LIBRARIES = ("client/python/", "client/node/", "client/go/", "client/testdata/", "package.json")
@@ -34,11 +34,10 @@ SYNC = ("client/sync/", "tests/interop/sync/")
 MANUAL = ("README.md", "docs/*.md", "docs/*/*.md")
 FUNCTIONAL = ("tests/functional/", "tests/compatibility/", "tests/interop/transcripts/", "tests/interop/intended.json",
               "deploy/", *LIBRARIES)
-RECORDINGS = ("tests/compatibility/", "docs/upgrading.md")  # that page has the table of the releases
-RELEASES = (*RECORDINGS, "tests/functional/durability/", "docs/guides/upgrading-older-releases.md", "client/spring/",
-            "deploy/helm/", *LIBRARIES)
+RECORDINGS = ("tests/compatibility/", "docs/upgrading.md", "CHANGELOG.md")  # they list the releases and their breaks
+RELEASES = (*RECORDINGS, "tests/functional/durability/", "client/spring/", "deploy/helm/", *LIBRARIES)
 PACKAGED = (*FUNCTIONAL, "LICENSE", "deploy/README.md", "docs/upgrading.md", "docs/reference/muster-sync.md",
-            "tests/archive/")
+            "tests/archive/", "tests/demo/dockerfile.py")
 DEMO = ("deploy/compose/", "deploy/image/", "tests/demo/")
 
 # ---------------------------------------------------------------------------------------------------- kinds of parts
@@ -76,7 +75,7 @@ def suite(name: str, words: str, *needs: Part, subject: tuple[str, ...] = (), re
 def interop(name: str, subject: tuple[str, ...], *needs: Part, reads: tuple[str, ...] = (),
             pace: Pace = Pace.WAITS, stage: Stage = Stage.RUN) -> Part:
     return test(name, f"interop {name}", cli, *needs, subject=subject, pace=pace, stage=stage,
-                reads=("tests/interop/run", "tests/interop/*/needs.sh", *reads))
+                reads=("tests/interop/run", "tests/interop/*/needs.sh", "tests/interop/requirements.txt", *reads))
 
 
 # ------------------------------------------------------------------------------------------------------------ builds
@@ -93,9 +92,7 @@ sync_packages = installation("sync", "tests/run interop sync-unit", packages)
 sync = build("sync", "release:muster_sync release:muster_sync_tests", (*CPP_CLIENT, "client/sync/"), sync_packages)
 release = (benchmarks, sync)  # after these, a script that builds by itself finds nothing to do or to wait for
 shipped = build("shipped", "shipped", (*DAEMON, *CPP_CLIENT, "client/sync/", "deploy/archive/"), sync_packages)
-previous_daemon = Part("build-previous-daemon", "tests/run upgrade --latest", (packages,), reads=SCRIPTS,
-                       pace=Pace.COMPUTES, stage=Stage.INSTALL)
-earlier_daemons = Part("build-earlier-daemons", "tests/run upgrade", (previous_daemon,), reads=SCRIPTS,
+previous_daemon = Part("build-previous-daemon", "tests/run upgrade", (packages,), reads=SCRIPTS,
                        pace=Pace.COMPUTES, stage=Stage.INSTALL)
 
 clang = installation("clang", "tests/run sanitized net", packages)
@@ -179,9 +176,6 @@ REAL_PROGRAMS = [
     interop("install", (*LIBRARIES, "tests/interop/install", "docs/clients/*.md"), *release, reads=("LICENSE",),
             stage=Stage.WHOLE),
     interop("starter-all", (*STARTER, *EUREKA), reads=("client/testdata/", "docs/clients/*.md")),
-    *(interop(f"newest-{name}", (f"client/{name}/", "client/testdata/", "tests/functional/thin_clients/",
-                                 "tests/interop/newest/"), reads=(*NATIVE, "docs/clients/*.md"))
-      for name in ("node", "python", "go")),
     interop("newest-openssl", ("server/net/tls/", "server/net/checks/", "tests/interop/newest/")),
     interop("newest-spring", (*STARTER, "tests/interop/newest/"),
             reads=(*EUREKA, "client/testdata/", "docs/clients/*.md")),
@@ -222,7 +216,7 @@ WHOLE_SYSTEM = [
                   "tests/functional/operation/endless")),
     test("previous-rest", "previous --rest", cli, subject=("tests/compatibility/previous/",), pace=Pace.ALONE,
          reads=RELEASES),
-    suite("upgrade-all", "upgrade", cli, earlier_daemons, subject=("server/store/", "tests/compatibility/upgrade/"),
+    suite("upgrade-large", "upgrade", cli, previous_daemon, subject=("server/store/", "tests/compatibility/upgrade/"),
           reads=RELEASES),
     suite("later", "later", cli, pace=Pace.COMPUTES, reads=RELEASES,
           subject=("proto/model/", "server/app/events/", "server/api/v1/event_", "tests/compatibility/later/")),
@@ -244,12 +238,13 @@ PACKAGES_AND_PLATFORMS = [
     archive := test("archive", "archive", shipped, subject=("deploy/archive/", "deploy/package", "tests/archive/"),
                     reads=PACKAGED, stage=Stage.WHOLE),
     test("arm64", "arm64", archive, reads=PACKAGED, pace=Pace.ALONE, stage=Stage.WHOLE,
-         subject=("deploy/archive/arm64", "tests/archive/test_arm64", "tests/archive/with-arm64")),
+         subject=("deploy/archive/arm64", "deploy/toolchain", "tests/archive/test_arm64", "tests/archive/with-arm64")),
     *(test(f"portable-{name}", f"portable {name}", *release, pace=pace, stage=Stage.WHOLE, clones=True,
            subject=(*CMAKE, "client/cpp/CMakeLists.txt", "deploy/install_by_prefix", "tests/portable/",
-                    "tests/functional/libraries/test_subproject.py"),
-           reads=("deploy/", "tests/archive/debian-13", "tests/functional/libraries/"))
-      for name, pace in (("debian-13", Pace.COMPUTES), ("subproject", Pace.COMPUTES), ("newest", Pace.ALONE))),
+                    "tests/functional/libraries/test_subproject.py", *more),
+           reads=("deploy/", "tests/archive/debian", "tests/functional/libraries/"))
+      for name, pace, *more in (("debian-13", Pace.COMPUTES, "deploy/toolchain"), ("subproject", Pace.COMPUTES),
+                                ("newest", Pace.ALONE))),
     benchmarks,
 ]
 

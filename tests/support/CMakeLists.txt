@@ -14,7 +14,7 @@ target_compile_options(muster_test_support PRIVATE -O1)  # the tests of large li
 target_link_options(muster_test_support INTERFACE
   "LINKER:--whole-archive,$<TARGET_FILE:muster_test_support>,--no-whole-archive")
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  # g++ 13 and later assume that a function returns a reference into any temporary argument.
+  # g++ assumes that a function returns a reference into any temporary argument.
   target_compile_options(muster_test_support PRIVATE -Wno-dangling-reference)
 endif()
 muster_batches(muster_test_support BATCH strict_decoder_xml.cpp)

@@ -14,7 +14,7 @@ build_commit() (
   folder=${3:-$root/build/upgrade}/$hash-$type
   lock_build "$folder" >&2
   # A daemon that was built earlier no longer starts if the system's libraries have been replaced.
-  if ! "$folder/musterd" --version >/dev/null 2>&1; then
+  if ! "$folder/bin/musterd" --version >/dev/null 2>&1; then
     echo "Building the daemon of $1 in ${folder#"$root"/}" >&2
     mkdir -p "$folder/source"
     git -C "$root" archive "$hash" | tar -x -C "$folder/source" || exit 1
@@ -25,8 +25,11 @@ build_commit() (
     (configure_build "$folder/source" "$folder/source/build" "${options[@]}" -DCMAKE_BUILD_TYPE="$type" -DMUSTER_TESTS=OFF \
       -DCMAKE_CXX_COMPILER_LAUNCHER=ccache -DMUSTER_WERROR=OFF &&
       compile "$folder/source" "$folder/source/build" musterd) >&2 || exit 1
-    mv "$folder/source/build/bin/musterd" "$folder/musterd" || exit 1
+    # lib has the C++ runtime, which the daemon finds beside its own folder. Earlier commits use the system's.
+    rm -rf "${folder:?}"/{bin,lib}
+    [ ! -d "$folder/source/build/lib" ] || cp -rL "$folder/source/build/lib" "$folder/" || exit 1
+    mv "$folder/source/build/bin" "$folder/" || exit 1
     rm -rf "$folder/source"
   fi
-  echo "$folder/musterd"
+  echo "$folder/bin/musterd"
 )

@@ -111,6 +111,7 @@ run_package() {
   step "client package install" python3 tests/package/test_client_package.py
   step "sync package build" deploy/package --sync
   step "sync package install" python3 tests/package/test_sync_package.py
+  step "clean root" unshare --mount --pid --kill-child --mount-proc python3 tests/package/test_clean_root.py
   finish package
 }
 
@@ -126,7 +127,7 @@ run_archive() {
   why="$("${apart[@]}" true 2>&1)" || cannot_run archive "$why. It needs root and namespaces."
   need_sbom_validator
   step "archive build" deploy/package --archive
-  step "Debian 13" tests/archive/debian-13 "$root/build/archive/debian-13"
+  step "Debian 13" tests/archive/debian trixie "$root/build/archive/trixie"
   [ "$failures_total" != 0 ] || step "archive" "${apart[@]}" python3 -B tests/archive/test_archive.py
   finish archive
 }
@@ -177,11 +178,11 @@ run_demo() {
   if unshare --net --mount ip link add name bridge type bridge 2>/dev/null; then networks=(--networks); fi
   step "demo steps" deploy/compose/demo --processes "${networks[@]}" --screenshot build/demo/shop.png \
     --logs build/demo/logs
-  step "demo files" /usr/bin/python3 tests/demo/test_files.py
+  step "demo files" python3 tests/demo/test_files.py
   step "scripts of the image" env MUSTERD="${MUSTERD:-build/release/bin/musterd}" python3 tests/demo/test_image.py
-  step "demo start and stop" /usr/bin/python3 tests/demo/test_end.py
-  step "watch in a browser" env MUSTERD="${MUSTERD:-build/release/bin/musterd}" /usr/bin/python3 tests/demo/test_browser.py
-  step "demo shop" env MUSTERD="${MUSTERD:-build/release/bin/musterd}" /usr/bin/python3 tests/demo/test_shop.py
+  step "demo start and stop" python3 tests/demo/test_end.py
+  step "watch in a browser" env MUSTERD="${MUSTERD:-build/release/bin/musterd}" python3 tests/demo/test_browser.py
+  step "demo shop" env MUSTERD="${MUSTERD:-build/release/bin/musterd}" python3 tests/demo/test_shop.py
   echo "Screenshot and logs: build/demo/shop.png, build/demo/logs"
   finish demo
 }
@@ -245,8 +246,8 @@ run_night() {
 
 # run_linters [OPTION]...
 run_linters() {
-  install_test_packages
-  install_linter_packages
+  install_test_packages "${linter_packages[@]}"
+  command -v cargo-clippy >/dev/null || install_packages 'rust-web-clippy|rust-clippy' 'cargo-web|cargo'
   export GOCACHE=${GOCACHE:-$root/build/go-cache}  # as in the other tests, so that Go compiles its library only once
   export PYTHONDONTWRITEBYTECODE=1
   need_build batches

@@ -100,12 +100,12 @@ class Coverage(unittest.TestCase):
                             ("client/PLAIN-HTTP.md", {"java"}), ("docs/guides/importing-pods.md", {"sync-kubernetes"})):
             self.assertLessEqual(names, self.selected_by(file), file)
 
-    def test_a_change_of_a_library_selects_its_newest_language_and_the_manual_names_that(self):
-        for name in ("node", "python", "go", "spring"):
-            self.assertIn(f"newest-{name}", self.selected_by(f"client/{name}/a"))
+    def test_a_change_selects_the_newest_spring_and_openssl_and_the_manual_names_those(self):
+        self.assertIn("newest-spring", self.selected_by("client/spring/a"))
+        self.assertIn("newest-openssl", self.selected_by("server/net/tls/a"))
         self.assertEqual([part.name for part in parts.EVERY_COMMIT if part.name.startswith("newest-")], [])
         pinned = re.findall(r"(?m)^newest_(\w+)=(.+)", (ROOT / "tests/interop/newest/needs.sh").read_text("utf-8"))
-        self.assertEqual(len(pinned), 7)
+        self.assertEqual(len(pinned), 3)
         page = (ROOT / "docs/reference/tested.md").read_text("utf-8").lower()
         for name, version in pinned:
             self.assertIn(f"{name.replace('_', ' ')} {version}", page)
