@@ -8,7 +8,7 @@ import ipaddress
 import re
 import time
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Optional
+from typing import TYPE_CHECKING
 from urllib.parse import unquote, urlsplit
 
 from .by_name import IDEMPOTENT, NAMESPACE_MARK, KeyOf, is_secure, service_in, url_at
@@ -30,7 +30,7 @@ if TYPE_CHECKING:
     from .call import Call
     from .client import Client
 
-Seconds = Optional[float]  # None means no limit
+Seconds = float | None  # None means no limit
 REDIRECT_STATUSES = (301, 302, 303, 307, 308)
 DNS_NAME = re.compile(r"[a-z0-9_-]{1,63}(\.[a-z0-9_-]{1,63})*")
 TLS_NAMES_MAX = 4096  # that are remembered

@@ -4,7 +4,6 @@ import json
 import logging
 import os
 import random
-import sys
 import threading
 import weakref
 from typing import Any, Callable, Dict, List, Mapping, Optional, Tuple, Union, Unpack, cast
@@ -59,9 +58,6 @@ class Client:
         self._create_parts()
         self._pid = os.getpid()
         atexit.register(self.close, drain_ms=0)
-        if not getattr(sys.modules.get("uwsgi"), "has_threads", True):
-            logging.getLogger("muster").warning("muster: uWSGI runs no threads, so the client can neither renew leases nor "
-                                                "update lists; start it with --enable-threads")
 
     def _create_parts(self) -> None:
         """Creates the parts with threads and locks, which do not survive a fork."""

@@ -8,19 +8,13 @@ from unittest import mock
 
 from . import support  # noqa: F401  pylint: disable=unused-import
 
-from muster import Client
 from muster.errors import Refused, SettingError
 from muster.settings import Options, Settings, instance_key, service_key
 
 
 class SettingsTest(unittest.TestCase):
     def test_each_setting_has_a_type_as_a_keyword(self):
-        self.assertEqual({one.name for one in dataclasses.fields(Settings)}, set(Options.__annotations__) - {"chance"})
-
-    def test_uwsgi_without_threads_causes_a_warning(self):
-        with mock.patch.dict("sys.modules", uwsgi=mock.Mock(has_threads=0)), self.assertLogs("muster") as log:
-            Client().close()
-        self.assertIn("--enable-threads", log.output[0])
+        self.assertEqual({one.name for one in dataclasses.fields(Settings)}, set(Options.__annotations__))
 
     def test_errors_can_be_pickled(self):
         for error in (SettingError("wrong"), Refused(400, "invalid-field", "too great", "port")):
