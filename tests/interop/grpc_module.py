@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Goal: `muster:///orders` works in grpc-go. Method: the tests of client/go/mustergrpc, with a real node. The module
-needs a newer Go than the other tests have, so its linters run here, too."""
+"""Goal: `muster:///orders` works in grpc-go. Method: the tests of client/go/mustergrpc, with a real node. The other
+tests download nothing, so the linters of that module run here, too."""
 import os
 import subprocess
 import sys

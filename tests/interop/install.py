@@ -99,10 +99,10 @@ def download_node_tools(folder):
 
 
 def check_types(folder):
-    """The file with the suffix .cts gets the types of `require`, and the other those of `import`."""
+    """The file with the suffix .cts loads the client with `require`, and the other with `import`."""
     for name in "typed.cts", "typed.mts":
         (folder / name).write_text(TYPED_PROGRAM, encoding="utf-8")
-    run(folder, node_tool("tsc"), "--noEmit", "--strict", "--skipLibCheck", "--module", "node16", "--types", "node",
+    run(folder, node_tool("tsc"), "--noEmit", "--strict", "--skipLibCheck", "--module", "nodenext", "--types", "node",
         "--typeRoots", node_tool("tsc").parents[1] / "@types", "typed.cts", "typed.mts")
 
 
@@ -115,8 +115,7 @@ def install_for_node(folder, *command):
     check_types(folder)
     version = run(folder, "node", "-e", "import('muster').then(({ version }) => console.log(version))")
     assert version.strip() == package["version"], f"package.json has another version than {version}"
-    for module in "muster", installed / package["main"]:  # only newer versions of Node take the ES module for the name
-        run(folder, "node", "-e", "new (require(process.argv[1]).Client)().close()", module)
+    run(folder, "node", "-e", "new (require('muster').Client)().close()")
     return "node", "example.mjs"
 
 

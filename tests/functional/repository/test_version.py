@@ -18,7 +18,7 @@ COPIES = (
     ("client/go/doc.go", r'^const Version = "'),
     ("client/python/muster/version.py", r'^__version__ = "'),
     ("client/node/package.json", r'^  "version": "'),
-    ("client/node/lib/version.js", r"^export const version = '"),  # Node 18 and bundlers share no way to import JSON
+    ("client/node/lib/version.js", r"^export const version = '"),
     ("package.json", r'^  "version": "'),  # for installations from git
     ("client/spring/pom.xml", r"^  <version>"),
     ("client/spring/balancer/pom.xml", r"^    <version>"),  # of its parent

@@ -11,21 +11,21 @@ BUILD_SECONDS = 300
 PRELOAD_SANITIZERS = "LD_PRELOAD=$(gcc -print-file-name=libasan.so):$(gcc -print-file-name=libubsan.so)"
 
 
-def _need(program, package):
+def _need(program):
     found = shutil.which(program)
     if not found:
-        raise SystemExit(f"{program} is missing; install the Debian package {package}, or run tests/run, which does.")
+        raise SystemExit(f"{program} is missing; install it, and put it on the PATH.")
     return found
 
 
 def _python(_folder):
-    return [_need("python3", "python3"), os.path.join(CLIENT, "python", "examples", "agent.py")]
+    return [_need("python3"), os.path.join(CLIENT, "python", "examples", "agent.py")]
 
 
 def _go_run(arguments, folder):
     environment = {**os.environ, "GOFLAGS": "-mod=mod", "GOPROXY": "off", "GOTOOLCHAIN": "local", "CGO_ENABLED": "0"}
     environment.setdefault("GOCACHE", os.path.join(ROOT, "build", "go-cache"))
-    done = subprocess.run([_need("go", "golang-go"), *arguments], cwd=folder, env=environment, capture_output=True, text=True,
+    done = subprocess.run([_need("go"), *arguments], cwd=folder, env=environment, capture_output=True, text=True,
                           timeout=BUILD_SECONDS, check=False)
     if done.returncode:
         raise SystemExit(f"go {' '.join(arguments)} fails:\n{done.stdout}{done.stderr}")
@@ -38,7 +38,7 @@ def _go(folder):
 
 
 def _node(_folder):
-    return [_need("node", "nodejs"), os.path.join(CLIENT, "node", "examples", "agent.mjs")]
+    return [_need("node"), os.path.join(CLIENT, "node", "examples", "agent.mjs")]
 
 
 def _build():
@@ -55,7 +55,7 @@ def _cpp(_folder):
 
 
 def _python_example(file):
-    return [_need("python3", "python3"), file], {"PYTHONPATH": os.path.join(CLIENT, "python")}
+    return [_need("python3"), file], {"PYTHONPATH": os.path.join(CLIENT, "python")}
 
 
 def _go_example(file):
@@ -72,13 +72,13 @@ def _node_example(file):
     modules = os.path.join(os.path.dirname(file), "node_modules")
     os.mkdir(modules)
     os.symlink(os.path.join(CLIENT, "node"), os.path.join(modules, "muster"))
-    return [_need("node", "nodejs"), file], {}
+    return [_need("node"), file], {}
 
 
 def cpp_library(folder):
     """Installs the C++ library in the folder, as its users do. Returns the environment in which compilers and programs find it."""
     for part in ("libmuster-dev", "libmuster0"):
-        subprocess.run([_need("cmake", "cmake"), "--install", _build(), "--prefix", folder, "--component", part], check=True,
+        subprocess.run([_need("cmake"), "--install", _build(), "--prefix", folder, "--component", part], check=True,
                        stdout=subprocess.DEVNULL, timeout=BUILD_SECONDS)
     with open(os.path.join(_build(), "CMakeCache.txt"), encoding="utf-8") as cache:
         sanitizers = [line.partition("=")[2].strip() for line in cache if line.startswith("MUSTER_SANITIZE:")]

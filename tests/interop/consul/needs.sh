@@ -1,15 +1,17 @@
 # Installs and runs the parts of this folder. Sourced by tests/interop/run and tests/bench/run.
 
 # shellcheck shell=bash
-# need_conda_programs NAME=VERSION...: installs those from conda-forge that the cache lacks.
-need_conda_programs() {
-  local folder=$MUSTER_CACHE/consul-programs verb=create missing=() package
-  for package in "$@"; do compgen -G "$folder/conda-meta/${package/=/-}-*" >/dev/null || missing+=("$package"); done
+# need_conda FOLDER NAME=VERSION...: installs those from conda-forge that this folder of the cache lacks.
+need_conda() {
+  local folder=$MUSTER_CACHE/$1 verb=create missing=() package
+  for package in "${@:2}"; do compgen -G "$folder/conda-meta/${package/=/-}-*" >/dev/null || missing+=("$package"); done
   [ ${#missing[@]} -gt 0 ] || return 0
   command -v micromamba >/dev/null || { echo "This needs micromamba, to get ${missing[*]} from conda-forge." >&2 && return 1; }
   [ ! -d "$folder/conda-meta" ] || verb=install
   micromamba "$verb" --quiet --yes --prefix "$folder" --override-channels --channel conda-forge "${missing[@]}" >&2
 }
+
+need_conda_programs() { need_conda consul-programs "$@"; }
 
 need_consul() { need_conda_programs consul=1.7.3; }
 
@@ -39,7 +41,6 @@ run_consul_quick() {
 
 need_consul_go_programs() {
   local source=$root/tests/interop/consul target=$MUSTER_CACHE/consul-libraries
-  need_new_go
   # Neither Debian nor conda-forge has consul-template.
   (cd "$source/go" && GOFLAGS=-mod=readonly go build -o "$target/go-program" . &&
     GOFLAGS=-mod=readonly go build -o "$target/gokit" ./gokit &&

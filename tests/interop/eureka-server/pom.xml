@@ -13,7 +13,7 @@
   <artifactId>eureka-server</artifactId>
   <version>1</version>
   <properties>
-    <java.version>17</java.version>
+    <java.version>25</java.version>
     <!-- Where to build: the caller's cache, so that the sources stay clean. -->
     <build.into>${project.basedir}/target</build.into>
     <spring-cloud.version>2025.1.1</spring-cloud.version>

@@ -16,10 +16,7 @@ run_nacos() {
       spring | dubbo) need_nacos_java "$agent" ;;
       node) need_npm_project "$here/nacos/node" nacos-node ;;
       python) need_venv "$here/nacos/python/requirements.txt" nacos-python ;;
-      go)
-        need_new_go
-        (cd "$here/nacos/go" && GOFLAGS=-mod=readonly go build -o "$MUSTER_CACHE/nacos-go/agent" .)
-        ;;
+      go) (cd "$here/nacos/go" && GOFLAGS=-mod=readonly go build -o "$MUSTER_CACHE/nacos-go/agent" .) ;;
     esac
   done
   NACOS_AGENTS=$2 isolated_test "$here/nacos/$1.py"

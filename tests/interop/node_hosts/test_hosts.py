@@ -109,7 +109,8 @@ class Hosts(unittest.TestCase):
         self.assertEqual(self.start(AXIOS, "node", "shop.mjs").communicate(timeout=PATIENCE_S)[0], "GET POST\n")
 
     def test_jest(self):
-        jest = self.start(JEST, "node", self.modules / "jest/bin/jest.js", "-i", "--no-watchman", "shop.test.js")
+        jest = self.start(JEST, "node", "--experimental-vm-modules", self.modules / "jest/bin/jest.js", "-i",
+                          "--no-watchman", "shop.test.js")
         self.assertEqual(jest.wait(PATIENCE_S), 0)
 
 

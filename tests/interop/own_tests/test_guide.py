@@ -38,7 +38,7 @@ def portless(text):
 class Guide(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.environment = {"PATH": f"{Path(musterd.binary()).resolve().parent}:{os.defpath}",
+        self.environment = {"PATH": f"{Path(musterd.binary()).resolve().parent}:{os.environ['PATH']}",
                             "PYTHONPATH": str(ROOT / "client/python"), "PYTHONDONTWRITEBYTECODE": "1"}
 
     def run_here(self, *command):

@@ -1,5 +1,5 @@
 """Goal: under uWSGI, which forks from C after the import, no worker hangs, and the instance stays registered.
-Method: runs uwsgi_shop.py in the real server, with a real node."""
+Method: runs uwsgi_shop.py in the real server, with a real node. UWSGI names the server's program."""
 import contextlib
 import json
 import os
@@ -18,7 +18,7 @@ from . import ROOT
 
 PATIENCE_S = 30
 INSTANCE = "/v1/services/shop/instances/s1"
-WITH_MASTER = ("--master", "--processes", "2", "--enable-threads")
+WITH_MASTER = ("--master", "--processes", "2")
 SECOND_INSTANCE = "/v1/services/shop/instances/s2"
 SECOND_MOUNT = ("--mount", "/second=uwsgi_shop:application", "--manage-script-name")
 STARTS = 5
@@ -49,7 +49,7 @@ class UwsgiCase(unittest.TestCase):
         environment = {"MUSTER_NODES": f"http://localhost:{self.node.port}", "PORT": str(self.port),
                        "PYTHONPATH": f"{ROOT / 'client/python'}:{Path(__file__).parent}",
                        "PYTHONDONTWRITEBYTECODE": "1", "PATH": os.defpath}
-        command = ["uwsgi_python3", "--http-socket", f"fd://{self.listener.fileno()}", "--die-on-term", "--need-app",
+        command = [os.environ["UWSGI"], "--http-socket", f"fd://{self.listener.fileno()}", "--die-on-term", "--need-app",
                    "--hook-accepting", "print:worker accepts", "--module", "uwsgi_shop", *options]
         (self.folder / "settings.json").write_text(json.dumps(self.settings))
         with self.log.open("w") as log:
@@ -115,7 +115,7 @@ class WorkersTest(UwsgiCase):
             self.stop(server)
 
     def test_workers_that_replace_others_renew_and_follow_changes(self):
-        server, workers = self.start("--master", "--enable-threads", "--forkbomb-delay", "0"), set()
+        server, workers = self.start("--master", "--forkbomb-delay", "0"), set()
         for _ in range(2):
             workers.add(worker := self.ask()["pid"])
             os.kill(worker, signal.SIGTERM)
@@ -124,11 +124,11 @@ class WorkersTest(UwsgiCase):
         self.check_that_workers_keep_everything(server)
 
     def test_without_a_master_the_first_process_becomes_a_worker(self):
-        self.check_that_workers_keep_everything(self.start("--enable-threads"))
+        self.check_that_workers_keep_everything(self.start())
         self.assertEqual(self.node.get(INSTANCE).status, 404)  # a master would run no exit functions
 
     def test_workers_with_threads_and_with_the_hooks_of_python(self):
-        self.check_that_workers_keep_everything(self.start(*WITH_MASTER, "--threads", "2", "--py-call-osafterfork"))
+        self.check_that_workers_keep_everything(self.start(*WITH_MASTER, "--threads", "2", "--py-call-uwsgi-fork-hooks"))
 
     def test_the_defaults_of_uwsgi_serve_and_end(self):
         server = self.start("--master", "--processes", "2")
@@ -207,7 +207,7 @@ class KeeperTest(UwsgiCase):
         self.stop(server)
 
     def test_without_a_master_a_second_mount_can_deregister(self):
-        server = self.start("--enable-threads", *SECOND_MOUNT)
+        server = self.start(*SECOND_MOUNT)
         self.wait_for_heartbeat(SECOND_INSTANCE)
         self.ask("/second?close")
         for _ in range(3):

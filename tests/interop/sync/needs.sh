@@ -4,6 +4,12 @@
 # shellcheck source=../../support/kubernetes.sh
 source "${root:?}/tests/support/kubernetes.sh"
 
+# The tests have a ZooKeeper client of their own, kazoo.
+need_zookeeper() {
+  need_packages "${zookeeper_packages[@]:?}"
+  need_python_tools
+}
+
 need_sync() {
   need_packages etcd-server openssl
   if [ -z "${SYNC_PROGRAM:-}" ]; then
@@ -25,18 +31,18 @@ sync_unit_tests() {
 
 run_sync_quick() {
   sync_unit_tests || return
-  need_packages "${zookeeper_packages[@]:?}"
+  need_zookeeper
   sync_tests test_etcd.Quick test_zookeeper.Quick || return
   python_test "$root/tests/compatibility/sync/test_sync.py"
 }
 
 run_sync_etcd() {
-  need_packages python3-kazoo  # test_random_faults imports it for its other class
+  need_python_tools  # test_random_faults imports kazoo for its other class
   sync_tests test_etcd test_muster_side test_random_faults.WithEtcd
 }
 
 run_sync_zookeeper() {
-  need_packages "${zookeeper_packages[@]:?}"
+  need_zookeeper
   sync_tests test_zookeeper test_zookeeper_forms test_random_faults.WithZooKeeper
 }
 
@@ -50,8 +56,6 @@ run_sync_kubernetes() {
 run_sync_regions() { sync_tests test_regions; }
 
 run_sync_zones() {
-  need_command go golang-go
-  need_command node nodejs
   need_spring_caller 4
   if [ -z "${MUSTER_BUILD:-}" ]; then
     export MUSTER_BUILD="$root/build/release"
@@ -69,7 +73,6 @@ run_sync_reserves() {
 }
 
 run_sync_frameworks() {
-  need_new_go
   (cd "$root/tests/interop/sync/go" && GOFLAGS=-mod=readonly go build -o "$MUSTER_CACHE/sync-go/programs" .)
   sync_tests test_go_programs
   run_sync_java_programs
@@ -78,7 +81,8 @@ run_sync_frameworks() {
 # The programs of ../nacos, each built once for Nacos and once for ZooKeeper.
 run_sync_java_programs() {
   local name
-  need_packages "${zookeeper_packages[@]:?}" iproute2
+  need_zookeeper
+  need_packages iproute2
   export MAVEN_OPTS=${MAVEN_OPTS:--XX:TieredStopAtLevel=1 -XX:+UseSerialGC}
   for name in spring dubbo; do
     need_maven_build "$root/tests/interop/nacos/$name" "nacos-$name" compile

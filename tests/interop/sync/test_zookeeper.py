@@ -251,7 +251,7 @@ class Adoption(ZooKeeperTest):
         return {self.other.client.exists(path).ephemeralOwner for path in self.caller.paths}
 
     def give_to_a_silent_session(self, paths):
-        """Like a process of version 0.2.0, the new owner answers no question."""
+        """Like a process that hangs, the new owner answers no question."""
         session = self.other.connect()
         for path in paths:
             move = session.transaction()

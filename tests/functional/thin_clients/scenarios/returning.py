@@ -240,7 +240,7 @@ class Returning(Scenario):
         self.soon_state(agent, "shop", "s", state="registered", incarnation=2 ** 50)
         self.assertEqual(races, [])
 
-    def test_with_an_older_node_it_stays_replaced(self):
+    def test_without_the_field_replacement_it_stays_replaced(self):
         node = self.stand_in()
         agent = self.server(node, self.port())
         node.rules = [lambda one: problem(409, "stale-incarnation") if one.method == "PUT" else None]

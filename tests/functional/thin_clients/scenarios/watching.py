@@ -1,5 +1,5 @@
 """Goal: a caller learns of a change at once, and polls only while no stream works. Method: agents follow the streams of real daemons, and
-of stand-ins that behave like old nodes and bad proxies. Polls are rare where a scenario shows what the stream does."""
+of stand-ins that behave like bad proxies. Polls are rare where a scenario shows what the stream does."""
 import signal
 import time
 
@@ -214,7 +214,7 @@ class Failures(Watching):
         self.watching(agent)
 
     def test_a_node_without_streams(self):
-        """Goal: a node that is older than the client is no failure; the client polls. After an update of the node it
+        """Goal: a proxy that does not pass the stream's path is no failure; the client polls. Once the path works, it
         follows the stream. Method: a stand-in does not know the path at first."""
         node = self.stand_in(older=some(1))
         agent = self.agent(node)

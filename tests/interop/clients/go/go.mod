@@ -1,6 +1,6 @@
 module muster.interop/go
 
-go 1.19
+go 1.27
 
 require (
 	github.com/hudl/fargo v1.4.0

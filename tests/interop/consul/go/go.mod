@@ -1,6 +1,6 @@
 module muster.internal/interop/consul
 
-go 1.26.7
+go 1.27
 
 tool github.com/hashicorp/consul-template
 

@@ -8,6 +8,10 @@
     <relativePath>../../nacos/pom.xml</relativePath>
   </parent>
   <artifactId>consul-micronaut</artifactId>
+  <properties>
+    <!-- Micronaut generates its beans with an annotation processor. -->
+    <maven.compiler.proc>full</maven.compiler.proc>
+  </properties>
   <dependencyManagement>
     <dependencies>
       <dependency>

@@ -1,6 +1,6 @@
 module muster.internal/interop/nacos
 
-go 1.24.0
+go 1.27
 
 require (
 	github.com/nacos-group/nacos-sdk-go v1.0.8

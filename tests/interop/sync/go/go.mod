@@ -1,6 +1,6 @@
 module muster.internal/interop/sync
 
-go 1.24
+go 1.27
 
 require (
 	github.com/zeromicro/go-zero v1.9.2

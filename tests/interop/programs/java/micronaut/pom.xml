@@ -7,6 +7,10 @@
     <version>1</version>
   </parent>
   <artifactId>micronaut</artifactId>
+  <properties>
+    <!-- Micronaut generates its beans with an annotation processor. -->
+    <maven.compiler.proc>full</maven.compiler.proc>
+  </properties>
   <dependencyManagement>
     <dependencies>
       <dependency>
