@@ -121,16 +121,14 @@ class Reading(ConsoleTest):
         tab.click("End drain")
         tab.sees("OK 10.0.1.2")
 
-    def test_a_star_in_a_role_stays_within_one_part_of_a_name_where_the_node_says_so(self):
+    def test_a_star_in_a_role_stays_within_one_part_of_a_name(self):
         tab = self.open("#/events", "Events")
         patterns = ["*", "dev@@*", "*@@*@@orders", "dev*", "*orders", "orders", "test@@*"]
-        for by_parts, service, expected in [(True, "dev@@shop@@orders", patterns[:3]),
-                                            (False, "dev@@shop@@orders", patterns[:5]),
-                                            (True, "dev@@orders", ["*", "dev@@*", "dev*", "*orders"])]:
+        for service, expected in [("dev@@shop@@orders", patterns[:3]),
+                                  ("dev@@orders", ["*", "dev@@*", "dev*", "*orders"])]:
             allowed = tab.run(f"""import('./lib/session.js').then(({{session, mayWeigh}}) =>
                 {json.dumps(patterns)}.filter((pattern) => {{
-                    session.who = {{...session.who, roles: ['read', 'register:' + pattern],
-                                   patterns_by_parts: {json.dumps(by_parts)}}};
+                    session.who = {{...session.who, roles: ['read', 'register:' + pattern]}};
                     return mayWeigh('{service}');
                 }}))""")
             self.assertEqual(allowed, expected)
@@ -178,22 +176,6 @@ class Reading(ConsoleTest):
         self.assertEqual(tab.barriers(), [])
         tab.go("#/services/payments", "OK Flapping", "2 of 2 instances up", "this ends at", *told)
         tab.go("#/services/payments/payments-2", "Registration", *told)
-
-    def test_pages_work_with_the_alerts_of_an_earlier_release(self):
-        shop(self.node)
-        tab = self.open("#/events", "Events")
-        tab.run("""{
-            const send = window.fetch;
-            window.fetch = async (url, options) => {
-                if (url.pathname !== '/v1/alerts') return send(url, options);
-                const response = await send(url);
-                const {flapping, flapping_total, drains, drains_total, ...earlier} = await response.json();
-                return new Response(JSON.stringify(earlier), response);
-            };
-            true;
-        }""")
-        tab.go("#/", "Every service is up")
-        tab.go("#/services/orders/orders-1", "Registration")
 
     def test_a_drained_host_is_one_entry_with_one_button(self):
         for number in range(17):

@@ -17,8 +17,6 @@ export function retireButton(kind, name) {
       buttons: submitButton('Retire'),
       async submit() {
         const { document } = await write('PUT', `retired/${kind}s/${encodeURIComponent(name)}`);
-        const earlier = document.earlier_releases.join(', ');
-        if (earlier) throw new Error(`These nodes run an earlier release, and go on reporting it: ${earlier}`);
         dialog.close();
         announce(`Retired ${subject}.${document.known ? '' : ' This node does not remember it; check the name.'}`);
       },

@@ -54,7 +54,7 @@ async function loadTroubles() {
   const [page, alerts] =
     await Promise.all([readServices(states, { limit: LIMIT }).catch(() => null), read('alerts').catch(() => null)]);
   /** @type {Map<string | null, Look>} */
-  const looks = new Map(alerts?.flapping?.map(({ service }) => [service, LOOKS.flapping]));
+  const looks = new Map(alerts?.flapping.map(({ service }) => [service, LOOKS.flapping]));
   for (const service of page?.services ?? []) looks.set(service.name, lookOfService(service));
   return looks;
 }

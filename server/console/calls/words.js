@@ -8,9 +8,7 @@ import { count, number } from '../lib/text.js';
 import { callout, link } from '../parts/layout.js';
 
 /** @type {Record<string, string>} */
-const ABSENCES = {
-  unreachable: 'is unreachable', no_answer: 'does not answer', earlier_release: 'runs an earlier release',
-};
+const ABSENCES = { unreachable: 'is unreachable', no_answer: 'does not answer' };
 
 /** @param {Child[]} parts @param {string} separator */
 const joined = (parts, separator) => parts.filter(Boolean).map((part, index) => [index > 0 && separator, part]);

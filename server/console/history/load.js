@@ -2,7 +2,7 @@
 /** @import {EventPage, Gap, RegistryEvent} from '../lib/documents.js' */
 /** @import {Query} from '../lib/place.js' */
 /** @import {Episode} from './bursts.js' */
-import { orNull, read } from '../lib/api.js';
+import { read } from '../lib/api.js';
 import { session } from '../lib/session.js';
 import { now } from '../lib/text.js';
 import { isOutageEvent, OUTAGE_CAUSES, readEvents } from '../parts/events.js';
@@ -75,15 +75,15 @@ const timedEventsOf = ({ events }) => events.map((event) => ({ ...event, from: D
  * @param {Query} scope @param {string} until */
 async function readEarlierOutages(scope, until) {
   if (Object.keys(scope).some((name) => name !== 'service')) return [];
-  const page = await read('events', { ...scope, cause: OUTAGE_CAUSES.join(), until, limit: PAGE }).catch(orNull(400));
-  return page ? timedEventsOf(page).sort(byTime) : [];
+  const page = await read('events', { ...scope, cause: OUTAGE_CAUSES.join(), until, limit: PAGE });
+  return timedEventsOf(page).sort(byTime);
 }
 
 /** Only the page that passes a damaged part of the file may have its gap.
  * @param {History | null} known @param {EventPage[]} pages */
 function gapsOf(known, pages) {
   const all = [...known?.gaps.filter(({ reason }) => reason === 'not_stored') ?? [],
-    ...pages.flatMap(({ gaps = [] }) => gaps)];
+    ...pages.flatMap(({ gaps }) => gaps)];
   return [...new Map(all.map((gap) => [gap.from + gap.reason, gap])).values()]
     .sort((a, b) => a.from.localeCompare(b.from));
 }

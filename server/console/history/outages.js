@@ -46,7 +46,7 @@ function causeOf({ from, finding = '' }, context) {
 /** @param {Context} context @param {number} after @param {number} before */
 const firstRecovery = (context, after, before) => between(context, after, before).find(recovers);
 
-/** From then until `before`, the node has watched the service without a break. Earlier, it may have run as 0.6.0.
+/** From then until `before`, the node has watched the service without a break. Earlier, outages may be missing.
  * @param {Context} context @param {number} before */
 const endOfLastGap = ({ gaps }, before) =>
   Math.max(0, ...gaps.filter(({ from }) => from < before).map(({ until }) => Math.min(until, before)));

@@ -10,13 +10,13 @@
  * @typedef {Counts & {health: string, eureka: number, gone_since?: string, flapping?: number,
  *   state?: string, own?: {instances: number, up: number}, outage?: {since: string, cause: string, failure: boolean},
  *   failover?: {since: string, served_by: string}}} ServiceState
- * @typedef {ServiceState & {name: string, states?: States, own_states?: States, versions?: string[], tags?: string[],
+ * @typedef {ServiceState & {name: string, own_states?: States, versions?: string[], tags?: string[],
  *   more_labels?: boolean}} Service
  * @typedef {Record<string, number>} States
  * @typedef {{total: number, services: Service[], next: string | null, suggestion?: string}} ServicePage
  * @typedef {Counts & {services: number, health: Record<string, number>, troubled: Service[],
  *   overdue_hosts: OverdueHost[], certificate: {expires_at: string} | null,
- *   service_states?: Record<string, number>}} Summary
+ *   service_states: Record<string, number>}} Summary
  * @typedef {{address: string, host_name: string | null, health: string, instances: number, states: States,
  *   services: string[], services_total: number, absent_drains: number, drain: Override | null}} Host
  * @typedef {{total: number, health: Record<string, number>, hosts: Host[], next: string | null}} HostPage
@@ -45,7 +45,7 @@
  *   previous_version?: string, reserve?: boolean, began_at?: string, served_by?: string}} RegistryEvent
  * @typedef {{from: string, until: string, reason: string}} Gap
  * @typedef {{events: RegistryEvent[], previous: number | null, kept_since: string, next: number, dropped: boolean,
- *   node: string, boot: number, gaps?: Gap[], partial?: boolean}} EventPage
+ *   node: string, boot: number, gaps: Gap[], partial: boolean}} EventPage
  * @typedef {{service: string | null, guess: boolean, address: string}} CallEnd
  * @typedef {{name: string, suggestion: string | null, called_by: CallEnd[]}} UnknownName
  * @typedef {{called_by: CallEnd[], calls: CallEnd[], unknown_names: UnknownName[] | null, truncated: boolean,
@@ -56,7 +56,7 @@
  * @typedef {{scopes: Preservation[]}} Preservations
  * @typedef {{address: string, node: string, version?: string, state: string, unreachable_since: string | null,
  *   ready: boolean, leases: number, registry: string, differing_settings?: string[] | null,
- *   withheld: {records: number}, former?: boolean}} Peer
+ *   former?: boolean}} Peer
  * @typedef {{endpoint: string, state: string, node?: string, reason?: string}} PeerEndpoint
  * @typedef {{instances: number, examples: {service: string, id: string}[]}} Renewing
  * @typedef {Renewing & {url: string, state: string, reason?: string, backlog: number, backlog_ms: number,
@@ -83,6 +83,6 @@
  *   port: number, warnings: string[],
  *   config: Record<string, {value: unknown, source: string, reloadable: boolean}>}} OwnNode
  * @typedef {{access_control: boolean, identity: string | null, authenticated_by: string | null,
- *   roles: string[], patterns_by_parts?: boolean}} Whoami
+ *   roles: string[]}} Whoami
  */
 export {};

@@ -1,8 +1,7 @@
 // Pages mean a service's own instances, unless the user asks for reserves. This is the one place that decides so.
 // client/cli/own_instances.hpp is the CLI's twin.
-/** @import {Instance, InstancePage, ServiceState} from './documents.js' */
+/** @import {Instance, ServiceState} from './documents.js' */
 /** @import {Query} from './place.js' */
-import { orNull, read } from './api.js';
 
 /** @param {Instance} instance */
 export const isReserve = ({ metadata }) => ['true', 'last'].includes(metadata['muster-reserve']?.toLowerCase());
@@ -14,11 +13,6 @@ export const hasReserveApart = (service) => Boolean(service?.own && (service.own
 /** The query for the instances that stand for the service.
  * @param {string} name @param {ServiceState | null} service @returns {Query} */
 export const ownScope = (name, service) => ({ service: name, reserve: hasReserveApart(service) ? false : null });
-
-/** Searches the own instances of all services. Behind a load balancer, a node of 0.6.0 may answer, which can only
- * search all. @param {Query} query @returns {Promise<InstancePage>} */
-export const readOwnInstances = async (query) =>
-  await read('instances', { ...query, reserve: false }).catch(orNull(400)) ?? read('instances', query);
 
 /** Whether the service would have no own instance UP, or none at all, without these.
  * @param {ServiceState} service @param {Instance[]} lost */

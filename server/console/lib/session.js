@@ -21,10 +21,10 @@ function matches(pattern, name) {
   return name.startsWith(first) && name.slice(from).endsWith(last);
 }
 
-/** Like api::Matching in the node. @param {string} pattern @param {string} service */
+/** Like api::matches_any in the node. @param {string} pattern @param {string} service */
 function covers(pattern, service) {
   const [wanted, parts] = [pattern.split('@@'), service.split('@@')];
-  if (!session.who?.patterns_by_parts || parts.length !== 3) return matches(pattern, service);
+  if (parts.length !== 3) return matches(pattern, service);
   const fits = /^\*+$/.test(wanted.at(-1) ?? '') ? parts.length >= wanted.length : parts.length === wanted.length;
   return fits && wanted.every((part, index) => matches(part, parts[index]));
 }

@@ -7,7 +7,7 @@ import { differingNodes } from '../lib/differences.js';
 import { h } from '../lib/dom.js';
 import { href } from '../lib/place.js';
 import { session } from '../lib/session.js';
-import { count, moment, sentence } from '../lib/text.js';
+import { moment, sentence } from '../lib/text.js';
 import { link } from './layout.js';
 
 /** @typedef {{key: string, address: string, state: string, look: Look, peer?: Peer}} Member */
@@ -96,8 +96,7 @@ function problemsOf({ key, address, look, peer }, own, alerts) {
     add('has another registry', `It ${COMPARISONS[peer.registry] ?? COMPARISONS.differs}.`);
   }
   if (peer.version && peer.version !== own.version) {
-    const withheld = peer.withheld.records > 0 && ` It cannot read ${count(peer.withheld.records, 'record')}.`;
-    add('has another version', [`It runs ${peer.version}, and this node ${own.version}.`, withheld]);
+    add('has another version', `It runs ${peer.version}, and this node ${own.version}.`);
   }
   return found;
 }
@@ -121,7 +120,5 @@ export function clusterProblems({ members, peers, own, alerts, warnings }) {
 export async function loadCluster() {
   const [peers, own, diff, alerts] = await Promise.all([read('peers'), read('node'), read('diff'), read('alerts')]);
   session.otherNodes = peers.nodes;
-  // Behind a load balancer, the response may be from a node of 0.5.0, which lacks these.
-  const newer = { flapping: [], flapping_total: 0, drains: [], drains_total: 0 };
-  return { ...newer, ...alerts, peers, own, members: membersOf(peers, own, differingNodes(diff)) };
+  return { ...alerts, peers, own, members: membersOf(peers, own, differingNodes(diff)) };
 }

@@ -2,7 +2,7 @@
 /** @import {EventPage, RegistryEvent} from '../lib/documents.js' */
 /** @import {Tone} from './layout.js' */
 import { isAhead } from '../history/gaps.js';
-import { hasStatus, read } from '../lib/api.js';
+import { read } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { instanceText, serviceText } from '../lib/names.js';
 import { instanceHref, serviceHref } from '../lib/place.js';
@@ -45,10 +45,9 @@ export const OUTAGE_CAUSES = ['outage_began', 'outage_ended', 'failover_began', 
 /** Whether an outage or a failover of a service begins or ends with it. @param {RegistryEvent} event */
 export const isOutageEvent = ({ cause }) => OUTAGE_CAUSES.includes(cause);
 
-/** Also asks for the events that a node sends only on request. Behind a load balancer, a node of 0.6.0 may respond.
+/** Also asks for the events that a node sends only on request.
  * @param {import('../lib/place.js').Query} query @returns {Promise<EventPage>} */
-export const readEvents = (query) => read('events', { ...query, absent: 'true', outages: 'true' })
-  .catch((error) => (hasStatus(error, 400) ? read('events', { ...query, absent: 'true' }) : Promise.reject(error)));
+export const readEvents = (query) => read('events', { ...query, absent: 'true', outages: 'true' });
 
 /** What a partial page of events means. */
 export const UNREADABLE = 'The node cannot read its stored events at the moment, so older ones are missing.';

@@ -43,7 +43,7 @@ export const flappingItems = (flapping) => [...new Set(flapping.map(({ service }
  * @param {string} service @param {string} [id] */
 export async function loadFlappingCard(service, id) {
   /** @type {Alerts} */
-  const { flapping = [] } = await read('alerts'); // a node of 0.5.0 sends none
+  const { flapping } = await read('alerts');
   const here = flapping.filter((one) => one.service === service.toLowerCase() && one.id === (id ?? one.id));
   return () => here.length > 0 && card('Flapping', count(here.length, 'instance'),
     items(here.slice(0, CARD_ROWS).map((one) => {

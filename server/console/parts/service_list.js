@@ -1,5 +1,5 @@
 /** @import {Service} from '../lib/documents.js' */
-import { orNull, read } from '../lib/api.js';
+import { read } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { groupText, partsOf } from '../lib/names.js';
 import { serviceHref } from '../lib/place.js';
@@ -29,14 +29,10 @@ function row(service, brief) {
     !brief && h('td.why', null, trouble));
 }
 
-/** Reads a page of the services in these states, the worst first. A node of 0.6.0 knows only their health.
+/** Reads a page of the services in these states, the worst first.
  * @param {string[]} states @param {import('../lib/place.js').Query} query
  * @returns {Promise<import('../lib/documents.js').ServicePage>} */
-export async function readServices(states, query) {
-  const health = states.filter((state) => !['not_responding', 'failed_over', 'on_reserve'].includes(state)).join(',');
-  return await read('services', { ...query, state: states.join(',') }).catch(orNull(400)) ??
-    read('services', { ...query, health });
-}
+export const readServices = (states, query) => read('services', { ...query, state: states.join(',') });
 
 /** @param {Service[]} services with their details */
 export function serviceTable(services, brief = false) {
