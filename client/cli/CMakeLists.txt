@@ -26,7 +26,6 @@ add_executable(muster_cli
   credential_files.cpp
   document.cpp
   duration.cpp
-  earlier_releases.cpp
   failure.cpp
   help/completion.cpp
   help/help.cpp

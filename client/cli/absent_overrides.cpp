@@ -53,8 +53,7 @@ SelectedAbsent select_absent(Session& session, const Arguments& arguments) {
       needs_more = needs_more || !is_one_of(filter.first, {"service", "id", "drained"});
     }
   }
-  auto response = session.admin().request({.path = "/v1/overrides", .query = hosts});
-  if (!response && is_of_earlier_release(response.error())) response = session.admin().overrides();
+  const auto response = session.admin().request({.path = "/v1/overrides", .query = hosts});
   SelectedAbsent out;
   for (const Document& row : override_rows(session.read(response), arguments)) {
     if (arguments.has("ID") && !row["id"].is(arguments.text("ID"))) continue;

@@ -13,7 +13,7 @@ std::vector<Document> absent_overrides(Session& session, const Arguments& argume
 
 struct SelectedAbsent {
   std::vector<Document> rows = {};
-  /// Drains that the selection may cover, but nobody can tell: it asks for a zone, say, or the node is of 0.2.0.
+  /// Drains that the selection may cover, but nobody can tell: it asks for a zone, say, or their host is unknown.
   std::vector<Document> doubtful = {};
 };
 

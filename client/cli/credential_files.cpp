@@ -12,6 +12,8 @@
 #include <map>
 #include <string_view>
 
+#include "proto/model/text_file.hpp"
+
 namespace muster::cli {
 namespace {
 
@@ -54,13 +56,14 @@ std::string rereadable_path(const std::string& path) {
 }
 
 std::string fault_of_pem(const std::string& path, const std::string& kind) {
-  const auto text = content_of(path, credential_bytes_max);
-  if (!text) return "";
-  if (text->starts_with("\xFF\xFE") || text->starts_with("\xFE\xFF")) return "is UTF-16; save it as UTF-8";
-  if (text->find("-----\r") != std::string::npos && text->find('\n') == std::string::npos)
-    return "ends its lines with CR alone; save it with LF or CRLF";
-  if (text->find(kind + "-----") != std::string::npos) return "";
-  return "has no " + kind + " in the format PEM, which begins with -----BEGIN";
+  const auto bytes = content_of(path, credential_bytes_max);
+  if (!bytes) return "";
+  const auto text = model::text_of_file(*bytes);
+  if (!text) return text.error();
+  // OpenSSL gets the path, so that a renewed file counts. It decodes nothing.
+  if (bytes->contains('\0') && !text->contains('\0')) return "is UTF-16; save it as UTF-8";
+  if (!text->contains(kind + "-----")) return "has no " + kind + " in the format PEM, which begins with -----BEGIN";
+  return text->contains('\n') && !bytes->contains('\n') ? "ends its lines with CR alone; save it with LF or CRLF" : "";
 }
 
 }  // namespace muster::cli

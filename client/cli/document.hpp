@@ -11,7 +11,7 @@
 namespace muster::cli {
 
 /// An immutable JSON value that is cheap to copy. What is missing or has another type reads as null, empty or 0, since
-/// nodes of other releases send other members. It also keeps nlohmann/json.hpp, which is slow to compile, in one file.
+/// nodes leave out many members. It also keeps nlohmann/json.hpp, which is slow to compile, in one file.
 class Document {
  public:
   using Members = std::vector<std::pair<std::string, Document>>;

@@ -1,8 +1,7 @@
 #include "client/cli/hosts.hpp"
 
-#include <strings.h>
-
 #include <algorithm>
+#include <functional>
 #include <set>
 
 #include "client/cli/register/port.hpp"
@@ -47,28 +46,6 @@ void read_at_hosts(Session& session, const Admin::Query& filters, const std::set
   }
 }
 
-/// The addresses of the instances with this host name, or with an id `NAME:PORT`, as `muster register` makes them.
-std::set<std::string> addresses_of_host(Session& session, const std::string& name) {
-  constexpr std::size_t search_bytes_max = 200;
-  const std::string begin = name + ":";
-  std::set<std::string> addresses;
-  session.read_pages("/v1/instances", {{"host", name}}, [&](const Document& page) {
-    for (const Document& one : page["instances"].items()) addresses.insert(one["address"].text());
-  });
-  session.read_pages("/v1/instances", {{"q", begin.substr(0, search_bytes_max)}}, [&](const Document& page) {
-    for (const Document& one : page["instances"].items()) {
-      if (strncasecmp(one["id"].text().c_str(), begin.c_str(), begin.size()) == 0)
-        addresses.insert(one["address"].text());
-    }
-  });
-  addresses.erase("");
-  return addresses;
-}
-
-bool is_host_name(const std::pair<std::string, std::string>& filter) {
-  return filter.first == "host" && !normal_address(filter.second);
-}
-
 }  // namespace
 
 void check_host_options(const Arguments& arguments) {
@@ -77,29 +54,17 @@ void check_host_options(const Arguments& arguments) {
   }
 }
 
-void read_at_addresses_of_hosts(Session& session, const Admin::Query& query,
-                                const std::function<void(const Document& page)>& take) {
-  std::set<std::string> addresses;
-  Admin::Query others;
-  for (const auto& filter : query) {
-    if (filter.first != "host") others.push_back(filter);
-    if (is_host_name(filter)) addresses.merge(addresses_of_host(session, filter.second));
-  }
-  read_at_hosts(session, others, addresses, take);
-}
-
 void warn_of_partial_hosts(Session& session, const Admin::Query& query, const std::vector<Document>& selected) {
   if (std::ranges::none_of(query, is_about_hosts)) return;
   Admin::Query others;
   for (const auto& filter : query) {
     if (!is_about_hosts(filter)) {
       others.push_back(filter);
-    } else if (is_host_name(filter)) {
-      if (!addresses_of_host(session, filter.second).empty()) continue;
-      note("warning: no instance has registered with the host " + filter.second +
-           ", or all have left; many have only an address, so try --address");
     } else if (session.read(session.admin().instances({filter, {"limit", "0"}}))["total"].number() == 0) {
-      note("warning: no instance is registered with the address " + filter.second);
+      note(filter.first == "host" && !normal_address(filter.second)
+               ? "warning: no instance has registered with the host " + filter.second +
+                     ", or all have left; many have only an address, so try --address"
+               : "warning: no instance is registered with the address " + filter.second);
     }
   }
   std::set<std::string> hosts;

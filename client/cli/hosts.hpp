@@ -1,6 +1,5 @@
 #pragma once
 
-#include <functional>
 #include <vector>
 
 #include "client/cli/session.hpp"
@@ -11,11 +10,6 @@ namespace muster::cli {
 
 /// Throws a Failure with a hint if a value of --address or --host cannot match.
 void check_host_options(const Arguments& arguments);
-
-/// Passes pages of the instances that match `query` but for its hosts, and are at the address of an instance that has
-/// one of these hosts as its name, or as the beginning of its id.
-void read_at_addresses_of_hosts(Session& session, const Admin::Query& query,
-                                const std::function<void(const Document& page)>& take);
 
 /// Warns of each --address or --host that matches nothing, and of instances that share an address or a host name with
 /// the selected ones, and were left out only by these options.

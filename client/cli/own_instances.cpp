@@ -2,39 +2,14 @@
 
 #include <algorithm>
 #include <array>
-#include <set>
 
 #include "client/cli/history/event_pages.hpp"
-#include "client/cli/selection.hpp"
-#include "client/cli/times.hpp"
 #include "proto/model/ascii.hpp"
 
 namespace muster::cli {
 namespace {
 
 constexpr const char* causes_of_departure = "cancelled,expired,preservation_expired,preservation_released";
-
-/// These events do not say whether they are about a reserve. Copies are taken for reserves, and so is whatever is
-/// registered as one now. Events that cannot be read may be about anything.
-bool events_show_own_instance(Session& session, const std::string& service) {
-  std::set<std::string> reserves;
-  bool has_own = false;
-  session.read_pages("/v1/instances", {{"service", service}}, [&](const Document& page) {
-    for (const Document& one : page["instances"].items()) {
-      reserves.insert(one["id"].text());
-      has_own = has_own || !is_reserve(one);
-    }
-  });
-  if (has_own) return true;
-  const Document page = history::last_events(session,
-                                             {{"service", service},
-                                              {"cause", std::string("registered,") + causes_of_departure},
-                                              {"since", time_text(current_moment() - std::chrono::days(1))}},
-                                             history::page_events_max);
-  return page["partial"] || std::ranges::any_of(page["events"].items(), [&](const Document& event) {
-           return !is_copy(event) && !reserves.contains(event["id"].text());
-         });
-}
 
 }  // namespace
 
@@ -55,15 +30,13 @@ bool names_reserves(const Arguments& arguments) {
   });
 }
 
-bool has_only_reserves(Session& session, const Document& service) {
-  if (service["own"]) return service["own"]["instances"].number() == 0 && !service["outage"];
-  return service["reserves"] && !events_show_own_instance(session, service["name"].text());
+bool has_only_reserves(const Document& service) {
+  return service["own"]["instances"].is("0") && !service["outage"];
 }
 
 Admin::Query own_scope(const Document& service) {
   Admin::Query query{{"service", service["name"].text()}};
-  if (service["own"] && (service["own"]["instances"].number() > 0 || service["outage"]))
-    query.emplace_back("reserve", "false");
+  if (service["own"] && !has_only_reserves(service)) query.emplace_back("reserve", "false");
   return query;
 }
 

@@ -19,9 +19,8 @@ Parameter with_reserves_parameter();
 /// drains a host means everything on it.
 bool names_reserves(const Arguments& arguments);
 
-/// Whether the reserves stand for the service, since it has had no own instance here for a day. A node of 0.6.0 does
-/// not tell that, so its events are searched.
-bool has_only_reserves(Session& session, const Document& service);
+/// Whether the reserves stand for the service, since it has had no own instance here for a day.
+bool has_only_reserves(const Document& service);
 
 /// The query of /v1/instances for the service's own instances, or for all if it has only reserves.
 Admin::Query own_scope(const Document& service);

@@ -1,7 +1,5 @@
 #include "client/cli/selection.hpp"
 
-#include <set>
-
 #include "client/cli/hosts.hpp"
 #include "client/cli/terminal_text.hpp"
 
@@ -51,25 +49,11 @@ Admin::Query selection_query(const Arguments& arguments) {
 
 Selected read_selection(Session& session, const Arguments& arguments,
                         const std::function<void(const Document&)>& take) {
-  const Admin::Query query = selection_query(arguments);
   Selected selected;
-  std::set<std::string> on_hosts;
-  session.read_pages("/v1/instances", query, [&](const Document& page) {
-    for (const Document& instance : page["instances"].items()) {
-      if (arguments.has("--host")) on_hosts.insert(key_of(instance));
-      take(instance);
-    }
+  session.read_pages("/v1/instances", selection_query(arguments), [&](const Document& page) {
+    for (const Document& instance : page["instances"].items()) take(instance);
     for (const auto& [name, counts] : page["services"].members()) selected.services[name] = counts.with("name", name);
     if (arguments.has("SERVICE")) selected.doubt = doubt_in(page, arguments.text("SERVICE"));
-  });
-  // Nodes of 0.2.0 do not find these themselves.
-  read_at_addresses_of_hosts(session, query, [&](const Document& page) {
-    for (const Document& instance : page["instances"].items()) {
-      // Another name may mean another host: hosts behind NAT share an address.
-      const bool has_name = !instance["host_name"].is(instance["address"].text());
-      if (!has_name && on_hosts.insert(key_of(instance)).second) take(instance);
-    }
-    for (const auto& [name, counts] : page["services"].members()) selected.services[name] = counts.with("name", name);
   });
   return selected;
 }
@@ -86,23 +70,20 @@ Selected select_for_write(Session& session, const Arguments& arguments) {
   return selected;
 }
 
-std::vector<Document> leave_out_reserves(Session& session, const Arguments& arguments, Selected& selected) {
+std::vector<Document> leave_out_reserves(const Arguments& arguments, Selected& selected) {
   std::vector<Document> reserves;
   if (names_reserves(arguments)) return reserves;
-  std::map<std::string, bool> counts_reserves;
   std::vector<Document> own;
   for (const Document& instance : selected.instances) {
-    const std::string name = instance["service"].text();
-    if (is_reserve(instance) && !counts_reserves.contains(name))
-      counts_reserves[name] = has_only_reserves(session, selected.services[name]);
-    (is_reserve(instance) && !counts_reserves[name] ? reserves : own).push_back(instance);
+    const bool is_apart = is_reserve(instance) && !has_only_reserves(selected.services[instance["service"].text()]);
+    (is_apart ? reserves : own).push_back(instance);
   }
   selected.instances = std::move(own);
   return reserves;
 }
 
-void keep_own_instances(Session& session, const Arguments& arguments, Selected& selected) {
-  if (leave_out_reserves(session, arguments, selected).empty()) return;
+void keep_own_instances(const Arguments& arguments, Selected& selected) {
+  if (leave_out_reserves(arguments, selected).empty()) return;
   if (selected.instances.empty())
     throw Failure(exit_failed, "only reserves match; nothing was changed. Add --with-reserves to include them");
   note("the reserve is left out; --with-reserves includes it");

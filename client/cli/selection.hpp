@@ -32,10 +32,10 @@ Selected select_for_write(Session& session, const Arguments& arguments);
 
 /// Removes the reserves from the selection, unless the user names them, or their service has only reserves. So whoever
 /// drains a whole service lets its reserve step in. Returns those that were removed.
-std::vector<Document> leave_out_reserves(Session& session, const Arguments& arguments, Selected& selected);
+std::vector<Document> leave_out_reserves(const Arguments& arguments, Selected& selected);
 
 /// The same for commands that need something to change. It tells the user, and throws a Failure if nothing is left.
-void keep_own_instances(Session& session, const Arguments& arguments, Selected& selected);
+void keep_own_instances(const Arguments& arguments, Selected& selected);
 
 /// Tells instances apart.
 inline std::string key_of(const Document& instance) {

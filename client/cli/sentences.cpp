@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "client/cli/earlier_releases.hpp"
 #include "client/cli/history/gaps.hpp"
 #include "client/cli/selection.hpp"
 #include "client/cli/service_names.hpp"
@@ -143,7 +142,7 @@ std::string departure_text(const std::vector<Document>& events) {
 }
 
 bool is_crash(const Document& event) {
-  return finding_of(event) == "crashed";
+  return event["finding"].is("crashed");
 }
 
 bool is_outage_event(const Document& event) {
@@ -167,7 +166,7 @@ std::string event_words(const Document& event) {
   if (cause.is("failover_ended")) return "failback";
   if (cause.is("node_left")) return "node shut down";
   if (cause.is("conflict")) return "id in conflict";
-  if (cause.is("expired")) return finding_of(event) == "cause_unknown" ? "removed" : "evicted";
+  if (cause.is("expired")) return event["finding"].is("cause_unknown") ? "removed" : "evicted";
   if (cause.is("preservation_expired")) return "evicted after preservation";
   if (cause.is("preservation_released")) return "evicted by a release";
   if (cause.is("unknown") && event["old_status"] && !event["new_status"]) return "removed";
@@ -226,7 +225,7 @@ std::string details_of(const Document& event) {
 
 std::string by_text(const Document& event_or_override) {
   const std::string author = event_or_override["by"].text();
-  return author.empty() || is_forwarded(event_or_override) ? author : "by " + author;
+  return author.empty() || event_or_override["forwarded"] ? author : "by " + author;
 }
 
 }  // namespace muster::cli

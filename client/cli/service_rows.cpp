@@ -10,9 +10,8 @@
 namespace muster::cli {
 namespace {
 
-/// What the reserve does, and why. The row of a node of 0.6.0 tells neither who serves nor why.
+/// What the reserve does, and why.
 std::string reserve_clause(const Document& service) {
-  if (!service["own"]) return "its reserve gets calls";
   const Document served_by = service["failover"]["served_by"];
   const std::string reserve = served_by ? "its reserve (" + served_by.text() + ")" : "its reserve";
   if (const Document outage = service["outage"]) {
@@ -51,11 +50,7 @@ Document read_service_row(Session& session, const std::string& name) {
 }
 
 std::string state_of_service(const Document& service) {
-  if (service["state"]) return in_words(service["state"]);
-  const bool is_of_earlier_node = service["reserves"] && !service["own"];
-  if (is_of_earlier_node && service["reserves"]["in_use"].number() > 0 && !service["health"].is("down"))
-    return "on reserve";
-  return service["health"].text();
+  return service["state"] ? in_words(service["state"]) : service["health"].text();
 }
 
 std::size_t rank_of_state(const Document& service) {

@@ -39,15 +39,9 @@ Document Session::read(const Result<Admin::Response>& result) {
   return Document::parse(result->body);
 }
 
-Result<Admin::Response> Session::ask_events(const Admin::Query& query, bool with_opt_in_events,
-                                            const std::string& node) {
-  Admin::Query wider = query;
-  if (with_opt_in_events)
-    wider.insert(wider.end(), {{"absent", "true"}, {"outages", "true"}});  // the newest comes last
-  for (;; wider.pop_back()) {
-    auto response = admin_.request({.path = "/v1/events", .query = wider, .node = node});
-    if (response || wider.size() == query.size() || !is_of_earlier_release(response.error())) return response;
-  }
+Result<Admin::Response> Session::ask_events(Admin::Query query, bool with_opt_in_events, const std::string& node) {
+  if (with_opt_in_events) query.insert(query.end(), {{"absent", "true"}, {"outages", "true"}});
+  return admin_.request({.path = "/v1/events", .query = std::move(query), .node = node});
 }
 
 void Session::heard(const std::string& node, bool isolated) {
@@ -147,7 +141,8 @@ std::string cure_of_connection(const std::string& message) {
 }
 
 Failure failure_of(const Error& error) {
-  if (is_of_earlier_release(error)) {
+  if (is_one_of(error.problem, {"no-such-path", "method-not-allowed"}) ||
+      (error.problem == "invalid-parameter" && error.message.contains("is not a known parameter"))) {
     return {exit_failed, "the nodes run an earlier release, which lacks what this command needs; upgrade musterd (" +
                              error.message + ")"};
   }

@@ -6,7 +6,6 @@
 
 #include "client/cli/command.hpp"
 #include "client/cli/document.hpp"
-#include "client/cli/earlier_releases.hpp"
 #include "client/cli/failure.hpp"
 #include "muster/admin.hpp"
 
@@ -35,9 +34,9 @@ class Session {
   /// Whether node() lacks the link to a peer, which may have accepted writes that it does not show.
   bool may_lack_writes();
 
-  /// Asks for /v1/events. `with_opt_in_events` adds those that a node sends only on request, as far as it knows them:
+  /// Asks for /v1/events. `with_opt_in_events` adds those that a node sends only on request:
   /// outages, and the drains of absent instances. These have no `id`.
-  Result<Admin::Response> ask_events(const Admin::Query& query, bool with_opt_in_events, const std::string& node = "");
+  Result<Admin::Response> ask_events(Admin::Query query, bool with_opt_in_events, const std::string& node = "");
 
   /// Passes each page of /v1/services or /v1/instances to `take`.
   void read_pages(const std::string& path, Admin::Query query, const std::function<void(const Document&)>& take);

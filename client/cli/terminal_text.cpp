@@ -4,6 +4,7 @@
 #include <clocale>
 #include <cstdio>
 #include <cwchar>
+#include <format>
 
 #include "proto/model/utf8.hpp"
 
@@ -15,9 +16,7 @@ std::string escaped(std::string_view text) {
   while (!text.empty()) {
     const model::Decoded next = model::decode_utf8(text);
     if (next.length == 0 || model::is_unprintable(next.code)) {
-      char escape[16];
-      std::snprintf(escape, sizeof escape, "\\u%04x", static_cast<unsigned>(next.length ? next.code : replacement));
-      out += escape;
+      out += std::format("\\u{:04x}", static_cast<unsigned>(next.length ? next.code : replacement));
     } else {
       out += text.substr(0, next.length);
     }

@@ -14,16 +14,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         target = urlsplit(self.path)
-        query, status = dict(parse_qsl(target.query)), 200
-        if self.server.is_of_0_6 and ("outages" in query or "outage_began" in query.get("cause", "")):
-            status, document = 400, {"type": "urn:muster:problem:invalid-parameter",
-                                     "detail": "outages is not a known parameter."}
-        elif target.path == "/v1/events":
-            document = self.server.page(query)
+        if target.path == "/v1/events":
+            document = self.server.page(dict(parse_qsl(target.query)))
         else:
             document = {"address": self.server.name, "nodes": self.server.peers, "expected": self.server.expected}
         body = json.dumps(document).encode()
-        self.send_response_only(status)
+        self.send_response_only(200)
         for name, value in (("Content-Type", "application/json"), ("Content-Length", len(body)),
                             ("Date", self.date_time_string())):
             self.send_header(name, value)
@@ -32,8 +28,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class EventNode(http.server.ThreadingHTTPServer):
-    """The first `in_file` events are only in its file, of which the next `failures` searches fail. A failed search gets
-    the response of 0.5.0. If `searched_max` is set, a search of the file stops after so many events."""
+    """The first `in_file` events are only in its file, of which the next `failures` searches fail. If `searched_max` is
+    set, a search of the file stops after so many events."""
 
     def __init__(self, events=(), gaps=(), name="n1", peers=(), kept_since=None):
         super().__init__(("127.0.0.1", 0), Handler)
@@ -42,7 +38,6 @@ class EventNode(http.server.ThreadingHTTPServer):
         self.in_file = self.failures = self.searched_max = 0
         self.page_max = 1000
         self.expected = 2  # other nodes
-        self.is_of_0_6 = False
         self.url = f"http://127.0.0.1:{self.server_port}"
 
     def __enter__(self):
@@ -73,8 +68,12 @@ class EventNode(http.server.ThreadingHTTPServer):
         if first <= self.in_file and (forwards or in_memory <= limit):
             if self.failures > 0:
                 self.failures -= 1
-                first = self.in_file + 1
-                page |= {"partial": True, "dropped": forwards, "kept_since": self.events[self.in_file - 1]["at"]}
+                if forwards:
+                    last = first - 1
+                    page |= {"partial": True, "next": last}
+                else:
+                    first = self.in_file + 1
+                    page |= {"partial": True, "previous": first if last >= first else None}
             elif self.searched_max and forwards and first + self.searched_max <= last:
                 last = first + self.searched_max - 1
                 page |= {"partial": True, "next": last}

@@ -120,9 +120,6 @@ CASES = {
     "nodes that are away together do not roll": (
         [node(0, "n2", "left"), node(1, "n3", "left"), node(9, "n2", "back"), node(9, "n3", "back")],
         ["node shut down n2: back after 9s", "node shut down n3: back after 8s"]),
-}
-# These need more than a node of 0.5.0 sends.
-LATER_CASES = {
     "the finding decides, whatever the reason says": (
         [event(0, "a", "unreachable", "UP", "DOWN", reason="gone", finding="crashed"),
          event(9, "a", "changed", "DOWN", "UP", reason="too few", finding="no_response")],
@@ -280,10 +277,6 @@ SUMMARIES = {
 CROWDED = night(40) + [one for start in range(5000, 35000, 1000)
                        for one in blips(start, start + 9, start + 18, name=f"f{start}")]
 KEPT_IN_CROWD = [line for line in summary_of_night(40) if line.startswith("!") and "mail" not in line]
-
-
-def as_of_0_5(events):
-    return [{key: one[key] for key in one.keys() - {"finding", "remark", "forwarded"}} for one in events]
 
 
 def lines_of(episodes):

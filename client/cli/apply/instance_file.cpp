@@ -19,11 +19,10 @@ std::string read_whole(const std::string& path) {
   constexpr std::size_t bytes_max = 32 << 20;
   const auto content = content_of(path == "-" ? "/dev/stdin" : path, bytes_max);
   if (!content) throw Failure(exit_usage, path + " cannot be read: " + std::generic_category().message(errno));
-  const std::string& text = *content;
-  if (text.size() > bytes_max) throw Failure(exit_usage, path + " is larger than 32 MiB");
-  if (text.substr(0, 4).find('\0') != std::string::npos)
-    throw Failure(exit_usage, path + " is UTF-16 or UTF-32; save it as UTF-8");
-  return text;
+  if (content->size() > bytes_max) throw Failure(exit_usage, path + " is larger than 32 MiB");
+  auto text = model::text_of_file(*content);
+  if (!text) throw Failure(exit_usage, path + " " + text.error());
+  return *std::move(text);
 }
 
 /// Empty if the entry may be sent.

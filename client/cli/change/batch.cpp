@@ -29,18 +29,15 @@ void note_warning(const Admin::Response& response, BatchResult& result) {
 
 /// On a shared host, a token with operate:PATTERN must still reach all instances of its own team.
 bool is_of_other_team(const Error& error) {
-  return missing_role(error).starts_with("operate:");
+  return error.role.starts_with("operate:");
 }
 
 void reaffirm(Session& session, const Batch& batch, BatchResult& result) {
   if (batch.as_wanted.empty() || !session.may_lack_writes()) return;
-  const auto& write = batch.write_as_wanted ? batch.write_as_wanted : batch.write;
   for (const Document& instance : batch.as_wanted) {
-    const auto response = write(instance["service"].text(), instance["id"].text());
+    const auto response = batch.write(instance["service"].text(), instance["id"].text());
     if (response) {
       note_warning(*response, result);
-    } else if (is_of_earlier_release(response.error())) {
-      return note("warning: this node runs an earlier release, so it cannot undo what only an absent node knows");
     } else if (!is_one_of(response.error().problem, {"unknown-instance", "cancelled"}) &&
                !is_of_other_team(response.error())) {
       result.error = response.error();

@@ -19,7 +19,6 @@ struct Batch {
   std::string refusal = {};  ///< Why nothing may be written. A dry run shows its plan all the same.
   bool stops_at_failure = false;
   std::function<Result<Admin::Response>(const std::string& service, const std::string& id)> write = {};
-  decltype(write) write_as_wanted = {};  ///< Empty if `as_wanted` get the same write.
   /// Says what the write replaces.
   std::function<std::string(const Document& instance)> before = {};
 };

@@ -71,15 +71,6 @@ Selected select_with_absent(Session& session, const Arguments& arguments) {
   return selected;
 }
 
-Result<Admin::Response> send_drain(Session& session, const std::string& service, const std::string& id,
-                                   const Admin::Drain& drain) {
-  auto response = session.admin().drain(service, id, drain);
-  if (response || !lacks_owners_of_drains(response.error())) return response;
-  Error error = response.error();
-  error.message = "this node runs a release whose drains have no owner; upgrade it first, or leave out --owner";
-  return error;
-}
-
 /// Whoever drains a host is about to stop it, and must know that the selection may be incomplete.
 void warn_of_hidden_instances(Session& session) {
   if (session.reads_only_some_services())
@@ -98,7 +89,7 @@ int run_drain(const Arguments& arguments) {
   Selected selected =
       drain.owner.empty() ? select_for_write(session, arguments) : select_with_absent(session, arguments);
   if (selected.instances.empty()) nothing_selected(session, arguments);
-  keep_own_instances(session, arguments, selected);
+  keep_own_instances(arguments, selected);
   std::vector<Document> kept;
   if (drain.owner.empty() && !arguments.has("--replace") && !arguments.has("ID")) {
     const auto has_override = [](const Document& instance) { return bool(drain_of(instance, "")); };
@@ -116,7 +107,7 @@ int run_drain(const Arguments& arguments) {
              .instances = selected.instances,
              .kept = kept,
              .refusal = refusal,
-             .write = [&](const auto& service, const auto& id) { return send_drain(session, service, id, drain); },
+             .write = [&](const auto& service, const auto& id) { return session.admin().drain(service, id, drain); },
              .before = state_before});
   if (!emptied.empty()) note("warning: this leaves no instance UP in " + emptied);
   if (!arguments.has("ID")) note("instances that register later with new ids are not covered; run this again for them");

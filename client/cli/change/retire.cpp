@@ -30,8 +30,6 @@ int run_retire(const Arguments& arguments) {
   if (!response->warning.empty()) note("warning: " + response->warning);
   if (retired["known"].is_false())
     note("warning: " + session.node() + " does not remember this node; check that Prometheus calls it so");
-  if (const std::string earlier = joined(retired["earlier_releases"]); !earlier.empty())
-    throw Failure(exit_failed, "these nodes run an earlier release, and go on reporting it: " + earlier);
   if (session.isolated()) note("warning: the other nodes learn of it when they are connected again");
   return exit_done;
 }

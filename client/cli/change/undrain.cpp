@@ -103,7 +103,7 @@ std::vector<Document> select_to_undrain(Session& session, const Arguments& argum
   Selected selected = select_for_write(session, arguments);
   const bool selects_drains =
       arguments.has("--drained") || arguments.has("--status") || arguments.has("--owner") || arguments.has("--reason");
-  if (!selects_drains && std::ranges::any_of(leave_out_reserves(session, arguments, selected), is_drained))
+  if (!selects_drains && std::ranges::any_of(leave_out_reserves(arguments, selected), is_drained))
     note("the reserve stays drained; --with-reserves includes it");
   return selected.instances;
 }
@@ -124,16 +124,7 @@ int run_undrain(const Arguments& arguments) {
   const std::string owner = owner_in(arguments);
   Session session(arguments);
   Batch batch{.participle = "undrained", .before = state_before};
-  batch.write_as_wanted = [&](const auto& service, const auto& id) {
-    return end_meant_drains(session, service, id, arguments);
-  };
-  batch.write = [&](const auto& service, const auto& id) {
-    auto response = end_meant_drains(session, service, id, arguments);
-    // A node of 0.3.0 has one drain, whose reason was compared here.
-    if (!response && owner.empty() && is_of_earlier_release(response.error()))
-      return session.admin().undrain(service, id);
-    return response;
-  };
+  batch.write = [&](const auto& service, const auto& id) { return end_meant_drains(session, service, id, arguments); };
   // The absent ones are read before and after, so that none is missed that leaves or returns meanwhile.
   SelectedAbsent absent = select_absent(session, arguments);
   std::vector<Document> rows = select_to_undrain(session, arguments);

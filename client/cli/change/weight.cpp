@@ -87,7 +87,7 @@ int run_weight(const Arguments& typed) {
   refuse_id_as_weight(session, arguments);
   Selected selected = select_for_write(session, arguments);
   if (selected.instances.empty()) nothing_selected(session, arguments);
-  keep_own_instances(session, arguments, selected);
+  keep_own_instances(arguments, selected);
   const std::string emptied =
       arguments.has("--force") ? "" : first_of(services_left_weightless(session, arguments, selected));
   const auto write = [&](const std::string& service, const std::string& id) {

@@ -78,7 +78,7 @@ std::optional<Moment> OutageRules::first_recovery(Moment after, Moment before) c
   return recovery == later.end() ? std::nullopt : std::optional(recovery->from);
 }
 
-/// From then until `before`, the node has watched the service without a break. Earlier, it may have run as 0.6.0.
+/// From then until `before`, the node has watched the service without a break. Earlier, outages may be missing.
 Moment OutageRules::end_of_last_gap(Moment before) const {
   Moment end;
   for (const Gap& gap : coverage_.of_node)

@@ -6,7 +6,6 @@
 #include <cstring>
 #include <limits>
 
-#include "client/cli/earlier_releases.hpp"
 #include "client/cli/sentences.hpp"
 #include "client/cli/service_names.hpp"
 #include "client/cli/wording.hpp"
@@ -31,7 +30,7 @@ Listing listing_named(std::string_view status) {
 
 InstanceEvent packed_instance_event(const Document& event, Moment at, Texts& texts) {
   const std::string cause = event["cause"].text();
-  const std::string finding = finding_of(event);
+  const std::string finding = event["finding"].text();
   const std::string id = event["id"].text();
   InstanceEvent out{
       .from = at,
@@ -42,7 +41,7 @@ InstanceEvent packed_instance_event(const Document& event, Moment at, Texts& tex
       .cause = cause_named(cause),
       .before = listing_named(event["old_status"].text()),
       .after = listing_named(event["new_status"].text())};
-  const std::string remark = out.cause == Cause::cancelled ? failure_remark(event) : "";
+  const std::string remark = event["remark"].text();
   out.is_crash = finding == "crashed";
   out.has_remark = !remark.empty();
   out.has_finding = !finding.empty();
@@ -154,8 +153,8 @@ void PackedEvents::add(const Document& event) {
   } else if (!event["cause"].text().starts_with("node_")) {
     return;
   }
-  of_registry.push_back(
-      {*at, moment_of(event["away_since"]), event["cause"].text(), subject, finding_of(event), event["reason"].text()});
+  of_registry.push_back({*at, moment_of(event["away_since"]), event["cause"].text(), subject, event["finding"].text(),
+                         event["reason"].text()});
 }
 
 std::size_t PackedEvents::bytes() const {

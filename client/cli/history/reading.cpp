@@ -143,9 +143,7 @@ void HistoryReader::read_earlier_outages() {
   Admin::Query query = history_filter(arguments_, std::nullopt, asked_since_);
   query.emplace_back("cause", "outage_began,outage_ended,failover_began,failover_ended");
   query.emplace_back("limit", std::to_string(page_events_max));
-  const auto response = session_.ask_events(query, /*with_opt_in_events=*/false, session_.node());
-  if (!response) return;  // a node of 0.6.0 does not know these causes
-  const Document page = Document::parse(response->body);
+  const Document page = session_.read(session_.ask_events(query, /*with_opt_in_events=*/false, session_.node()));
   for (const Document& event : page["events"].items())
     if (is_outage_event(event)) events_.add(event);
 }
@@ -294,8 +292,7 @@ Gaps HistoryReader::read_gap(Session& peer, const std::string& url, const Gap& g
     throw;
   }
   const auto kept_since = pages.kept_since();
-  // A node of 0.4.0 does not tell when it was away.
-  if (pages.has_more() || !kept_since || !pages.page()["gaps"].is_array()) {
+  if (pages.has_more() || !kept_since) {
     undo();
     return {};
   }

@@ -35,7 +35,7 @@ class Presence {
   bool port_has_opened() const;
 
   /// Takes at most `Settings::stop_timeout`. Returns false if no node has accepted the cancel of a listed instance.
-  /// Operators see `failure` in the event, unless the nodes are of 0.2.0.
+  /// Operators see `failure` in the event.
   bool cancel(const std::string& failure = "");
 
  private:

@@ -22,9 +22,7 @@ Command watchers_command();
 Command watch_command();
 Command wait_command();
 
-/// Returns a sentence for each thing that is wrong with the nodes, from the document of /v1/peers.
-std::vector<std::string> node_troubles(const Document& peers);
-/// Only those for which /v1/alerts has no entry. Nodes of 0.2.0 lack that route.
+/// Returns a sentence for each fault of the nodes that /v1/alerts lacks, from the document of /v1/peers.
 std::vector<std::string> node_troubles_without_alert(const Document& peers);
 
 }  // namespace muster::cli

@@ -136,10 +136,10 @@ void EventPrinter::print_past(std::optional<std::int64_t> count) {
     note(lack + "; `muster history` asks the other nodes too");
 }
 
-/// Whether to go on from a page that was read forwards. A partial page of 0.5.0 leaps over the events that the node
-/// could not read, and one of a later release stops before them.
+/// Whether to go on from a page that was read forwards. A partial page stops before the events that the node
+/// could not read.
 bool EventPrinter::accepts(const Document& page, std::int64_t after) {
-  if (page["partial"] && (page["dropped"] || page["next"].number() == after)) {
+  if (page["partial"] && page["next"].number() == after) {
     if (retries_.wait()) return false;
     is_partial_ = true;
   }
@@ -160,7 +160,7 @@ Document EventPrinter::print_between(std::int64_t after, std::int64_t last, hist
       throw Failure(exit_failed, "the node has changed meanwhile; try again");
     if (!accepts(page, after)) continue;
     history::add_gaps(page, gaps);
-    if (page["dropped"] && !page["partial"] && reached && moment_of(page["kept_since"]) > reached)
+    if (page["dropped"] && reached && moment_of(page["kept_since"]) > reached)
       note("some events were lost: the node no longer has them");
     const std::vector<Document> events = page["events"].items();
     print(events);
@@ -189,8 +189,8 @@ bool EventPrinter::print_new() {
   const bool was_partial = std::exchange(is_partial_, is_partial_ && page["partial"]);
   if (!accepts(page, after_)) return true;
   if (is_partial_ && !was_partial) note("the node cannot read its stored events at the moment, so some are missing");
-  if (page["dropped"] && !page["partial"] && after_ != 0) note("some events were lost: the node no longer has them");
-  if (page["next"]) after_ = page["next"].number();
+  if (page["dropped"] && after_ != 0) note("some events were lost: the node no longer has them");
+  after_ = page["next"].number();
   const std::vector<Document> events = page["events"].items();
   print(events);
   return std::ssize(events) >= history::page_events_max;
@@ -200,11 +200,9 @@ bool EventPrinter::print_new() {
 bool EventPrinter::is_new(const Document& event) {
   // A time from a clock that was ahead would hide the next node's events until then.
   if (const auto at = moment_of(event["at"]); at && !history::is_ahead(*at)) newest_ = std::max(newest_, at);
-  // A node of 0.5.0 sends the same event without its versions.
-  const Document common = event.with("version", {}).with("previous_version", {});
   const std::size_t key = std::hash<std::string>()(
       joined({event["at"].text(), event["cause"].text(), event["service"].text(),
-              event["id"].text(event["absent_id"].text()), event["name"].text(), details_of(common)},
+              event["id"].text(event["absent_id"].text()), event["name"].text(), details_of(event)},
              "\n"));
   if (!seen_.insert(key).second) return false;
   seen_in_order_.push_back(key);

@@ -19,11 +19,6 @@ std::string state_of_peer(const Document& peer) {
   return peer["state"].is("left") ? "shut down" : peer["state"].text();
 }
 
-std::string withheld_text(const Document& peer) {
-  const auto records = peer["withheld"]["records"].number();
-  return records > 0 ? "lacks " + counted(records, "record") + " that its release cannot read" : "";
-}
-
 std::string refusal_text(const Document& refused) {
   return refused["address"].text(refused["remote"].text()) +
          " has no link, since one side refused it: " + refused["reason"].text();
@@ -41,7 +36,6 @@ std::string trouble_of_peer(const Document& peer) {
     parts.push_back(names == "access.tokens_file" ? "has other tokens: copy the tokens file"
                                                   : "has a different configuration: " + names);
   }
-  parts.push_back(withheld_text(peer));
   return joined(parts, "; ");
 }
 
@@ -153,23 +147,11 @@ int show_diff(const Arguments& arguments) {
 
 }  // namespace
 
-std::vector<std::string> node_troubles(const Document& peers) {
-  std::vector<std::string> troubles;
-  if (peers["isolated"]) troubles.push_back(peers["address"].text() + " is isolated, so this view may be old");
-  for (const Document& peer : peers["peers"].items()) {
-    const std::string trouble = trouble_of_peer(peer);
-    if (!trouble.empty()) troubles.push_back(peer["address"].text() + " " + trouble);
-  }
-  for (std::string& trouble : link_troubles(peers)) troubles.push_back(std::move(trouble));
-  return troubles;
-}
-
 std::vector<std::string> node_troubles_without_alert(const Document& peers) {
   std::vector<std::string> troubles;
   for (const Document& peer : peers["peers"].items()) {
-    const std::string node = peer["address"].text();
-    if (peer["registry"].is("differs")) troubles.push_back(node + " has another registry; see `muster diff`");
-    if (!withheld_text(peer).empty()) troubles.push_back(node + " " + withheld_text(peer));
+    if (peer["registry"].is("differs"))
+      troubles.push_back(peer["address"].text() + " has another registry; see `muster diff`");
   }
   // Nodes that start together at one address may have to dial twice.
   const bool lacks_link = std::ssize(peers["nodes"].items()) < peers["expected"].number();

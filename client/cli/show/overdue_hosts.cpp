@@ -35,13 +35,10 @@ std::vector<Document> read_overdue_hosts(Session& session, const Document& summa
     }
     std::set<std::string> emptied;
     bool has_idle_reserve = false;
-    // One check that times out says nothing about its host, but nodes of 0.5.0 list that host too.
-    bool is_one_check = host["instances"].number() == 1;
     std::map<std::string, Document> services;
     std::map<std::string, std::int64_t> own_here;
     session.read_pages("/v1/instances", {{"host", host["address"].text()}}, [&](const Document& page) {
       for (const Document& instance : page["instances"].items()) {
-        is_one_check = is_one_check && instance["check"];
         if (instance["status"].is("UP") && !is_reserve(instance)) ++own_here[instance["service"].text()];
       }
       for (const auto& [name, service] : page["services"].members()) services[name] = service;
@@ -53,7 +50,6 @@ std::vector<Document> read_overdue_hosts(Session& session, const Document& summa
       has_idle_reserve = has_idle_reserve || service["reserves"]["idle"].number() > 0 ||
                          service["reserves"]["in_use"].number() > reserves_here;
     }
-    if (is_one_check) continue;
     out.push_back(host.with("last_up_of", std::vector<Document>(emptied.begin(), emptied.end()))
                       .with("has_idle_reserve", Document::boolean(has_idle_reserve)));
   }

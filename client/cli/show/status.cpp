@@ -22,7 +22,7 @@ constexpr std::size_t troubles_max = 8;
 
 /// Returns `3 down, 1 ok`.
 std::string service_states_text(const Document& summary) {
-  const Document counts = summary["service_states"] ? summary["service_states"] : summary["health"];
+  const Document counts = summary["service_states"];
   std::vector<std::string> parts;
   for (const char* state :
        {"down", "gone", "ended", "not_responding", "failed_over", "degraded", "on_reserve", "reduced", "ok"}) {
@@ -114,12 +114,6 @@ void print_status(Session& session, const Document& status) {
   if (summary["drained"].number() > 0) print_line("`muster instances --drained` lists the drains.");
 }
 
-/// Returns null from a node of 0.2.0.
-Document read_alerts(Session& session) {
-  const auto response = session.admin().request({.path = "/v1/alerts", .node = session.node()});
-  return !response && is_of_earlier_release(response.error()) ? Document() : session.read(response);
-}
-
 /// If no node is ready, one that starts still knows why.
 Document read_summary(Session& session, const Arguments& arguments) {
   const auto response = session.admin().summary();
@@ -137,7 +131,7 @@ int show_status(const Arguments& arguments) {
   Session session(arguments);
   UnusableNodes unusable(arguments);
   const Document summary = read_summary(session, arguments);
-  const Document alerts = read_alerts(session);
+  const Document alerts = session.read(session.admin().request({.path = "/v1/alerts", .node = session.node()}));
   const Document peers = session.read(session.admin().peers());
   const Document self = session.read(session.admin().request({.path = "/v1/node"}));
   const Document preservation = session.read(session.admin().self_preservation());
@@ -153,7 +147,7 @@ int show_status(const Arguments& arguments) {
                         {"refused_registrations", alerts["refused_registrations"]},
                         {"drains", alerts["drains"]},
                         {"drains_total", alerts["drains_total"]},
-                        {"other_warnings", (alerts ? alerts : self)["warnings"]},
+                        {"other_warnings", alerts["warnings"]},
                         {"started_empty", alerts["started_empty"]},
                         {"unusable_nodes", unusable.wait()}});
   if (session.json()) {

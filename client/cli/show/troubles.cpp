@@ -4,7 +4,6 @@
 #include <cctype>
 #include <map>
 
-#include "client/cli/earlier_releases.hpp"
 #include "client/cli/register/port.hpp"
 #include "client/cli/service_names.hpp"
 #include "client/cli/show/commands.hpp"
@@ -18,7 +17,7 @@ namespace {
 
 /// The early warning about a node's memory adds nothing once that memory is full.
 bool is_superseded(const Document& alert, const Document& alerts) {
-  return joined(alert["names"]) == "MusterNodeNearLimit" && limit_of_alert(alert) == "memory" &&
+  return joined(alert["names"]) == "MusterNodeNearLimit" && alert["limit"].is("memory") &&
          std::ranges::any_of(alerts.items(), [&](const Document& other) {
            return joined(other["names"]) == "MusterMemoryFull" && other["node"].is(alert["node"].text());
          });
@@ -74,9 +73,7 @@ std::string option_for_host(const std::string& address) {
 std::vector<Trouble> troubles_in(const Document& status) {
   std::vector<Trouble> out;
   add_alerts(status["alerts"], out);
-  const Document peers = status["peers"];
-  for (const std::string& trouble : status["alerts"] ? node_troubles_without_alert(peers) : node_troubles(peers))
-    out.push_back({"Node " + trouble});
+  for (const std::string& trouble : node_troubles_without_alert(status["peers"])) out.push_back({"Node " + trouble});
   for (const Document& node : status["unusable_nodes"].items())
     if (!is_reported_absent(status["alerts"], node["url"].text())) out.push_back({unusable_text(node)});
   for (const Document& warning : status["other_warnings"].items()) out.push_back({warning.text()});

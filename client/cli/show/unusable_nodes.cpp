@@ -14,7 +14,7 @@ Document try_node(Settings settings, const std::string& url) {
   auto admin = Admin::create(settings);
   const auto response = admin ? admin->summary() : admin.error();
   if (response) return {};
-  std::string cause = is_of_earlier_release(response.error()) ? "it runs an earlier release" : response.error().message;
+  std::string cause = response.error().message;
   // The library lists the causes in brackets, each after its node.
   if (const std::size_t named = cause.find("(" + url + ": "); named != std::string::npos && cause.ends_with(')'))
     cause = cause.substr(named + url.size() + 3, cause.size() - named - url.size() - 4);

@@ -32,7 +32,7 @@ class ReserveRule {
       return has_only_reserves_;
     next_question_ = now + std::chrono::seconds(1);
     try {
-      has_only_reserves_ = has_only_reserves(session, read_service_row(session, service_));
+      has_only_reserves_ = has_only_reserves(read_service_row(session, service_));
     } catch (const Failure& failure) {
       if (failure.code() != exit_no_node) throw;
       has_only_reserves_ = false;
@@ -72,11 +72,7 @@ void check_awaited_name(Session& session, const std::string& service, std::int64
 void note_obstacles(Session& session, const std::string& service, bool counts_reserves) {
   Admin::Query query{{"service", service}, {"status", "DOWN,STARTING,OUT_OF_SERVICE,UNKNOWN"}, {"limit", "3"}};
   if (!counts_reserves) query.emplace_back("reserve", "false");
-  auto response = session.admin().instances(query);
-  if (!response && !counts_reserves && is_of_earlier_release(response.error())) {
-    query.pop_back();
-    response = session.admin().instances(query);
-  }
+  const auto response = session.admin().instances(query);
   if (!response) return;
   for (const Document& instance : Document::parse(response->body)["instances"].items())
     note(name_of(instance) + ": " + reason_of(instance));

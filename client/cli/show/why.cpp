@@ -186,9 +186,8 @@ void print_why(Session& session, const Document& found, const std::string& servi
 void note_recent_failure(Session& session, const std::string& service) {
   const Document page = session.read(session.admin().events({{"service", service}, {"limit", "20"}}));
   std::vector<Document> events = page["events"].items();
-  std::erase_if(events, [](const Document& one) {
-    return one["reserve"] || (one["cause"].is("cancelled") && failure_remark(one).empty());
-  });
+  std::erase_if(events,
+                [](const Document& one) { return one["reserve"] || (one["cause"].is("cancelled") && !one["remark"]); });
   if (const Document left = last_departure(events))
     note("another instance, " + left["id"].text() + ", " + departure_text(events));
 }

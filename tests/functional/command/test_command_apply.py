@@ -110,7 +110,7 @@ class Apply(CommandTest):
         self.apply([entry("old")])
         good = json.dumps([entry("d1")], indent=1)
         for content, cause in [(b"", "not valid JSON"), (good[:-2].encode(), "line 10"), (b"{}", "an array"),
-                               (good.encode("utf-16"), "UTF-16"), (b"[" * 100_000, "not valid JSON"),
+                               (good.encode("utf-16-le"), "UTF-16"), (b"[" * 100_000, "not valid JSON"),
                                (good.replace('"port"', '"id"').encode(), '"id" twice'),
                                ([entry("d1"), entry("d1", service="DB")], "entry 2 repeats"),
                                ([entry("d1"), entry("d2", prot=1)], "db d2: 400 invalid-field: prot"),
@@ -128,6 +128,9 @@ class Apply(CommandTest):
         self.assertEqual(self.ids(), ["old"])
         self.file.write_text(good, encoding="utf-8-sig", newline="\r\n")
         self.assertIn("1 instance changed", self.muster("apply", str(self.file)).stdout)
+        self.file.write_text(json.dumps([entry("größe")], ensure_ascii=False), encoding="utf-16")
+        self.muster("apply", str(self.file))
+        self.assertEqual(self.ids(), ["d1", "größe", "old"])
 
     def test_why_shows_the_last_result_and_no_lease(self):
         with HttpTarget() as target:

@@ -1,12 +1,9 @@
 #!/usr/bin/env python3
 """Goal: commands mean a service's own instances, call a state by one name, and give advice that can be pasted.
 Method: runs the CLI against real nodes, whose services have standbys and fail in different ways."""
-import http.server
-import json
 import re
 import shlex
 import sys
-import threading
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -20,21 +17,6 @@ from muster_command import CommandTest, binary, path, register, url
 
 RESERVE = {"muster-reserve": "true"}
 NOW = ("--timeout", "0s")
-
-
-class WithoutNewFields(http.server.BaseHTTPRequestHandler):
-    """Passes reads on to `server.node`, and leaves out what a node of 0.6.0 does not tell about a service."""
-
-    def do_GET(self) -> None:
-        def stripped(one: dict) -> dict:
-            new = {"own", "outage", "failover", "state", "not_responding", "service_states"}
-            return {name: value for name, value in one.items() if name not in new or "instances" not in one}
-        reply = self.server.node.get(self.path)
-        body = json.dumps(json.loads(reply.raw, object_hook=stripped)).encode()
-        self.send_response_only(reply.status)
-        self.send_header("Content-Length", str(len(body)))
-        self.end_headers()
-        self.wfile.write(body)
 
 
 class TwoNodes(CommandTest):
@@ -180,17 +162,6 @@ class OneNode(CommandTest):
         self.soon(lambda: self.assertIn("it was retired", self.muster("history").stdout))
         register(self.node, "shop", "new")
         self.assertEqual(kinds(), ["failover", "failback"])
-
-    def test_no_cause_is_guessed_for_a_node_of_0_6(self) -> None:
-        old = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), WithoutNewFields))
-        old.node = self.node
-        threading.Thread(target=old.serve_forever, args=(0.01,), daemon=True).start()
-        self.addCleanup(old.shutdown)
-        self.nodes = f"http://127.0.0.1:{old.server_port}"
-        register(self.node, "abroad", "spare", metadata=RESERVE)
-        for words in (("status",), ("why", "abroad")):
-            self.assertRegex(self.muster(*words).stdout, "on reserve: its reserve gets calls\n")
-        self.assertRegex(self.muster("services").stdout, "abroad +on reserve")
 
     def test_the_advice_for_a_drained_host_ends_the_endless_drains_and_no_others(self) -> None:
         for service in ("a", "b", "c"):

@@ -38,12 +38,9 @@ class BothReaders:
     def test_events_are_summed_up_as_episodes(self):
         node = self.serve(gaps=histories.GAPS)
         node.page_max = 2
-        for name, (node.events, expected) in self.cases().items():
+        for name, (node.events, expected) in histories.CASES.items():
             with self.subTest(name):
                 self.assertEqual(lines_of(self.history()["episodes"]), expected)
-
-    def cases(self):
-        return histories.CASES | histories.LATER_CASES
 
     def test_the_summary_has_problems_first_and_folds_the_rest(self):
         node = self.serve()
@@ -78,11 +75,6 @@ class BothReaders:
                     ended(3600, -13 * 3600, service="old")])
         self.assertEqual([line.partition(", because")[0] for line in lines_of(self.history()["summary"])][:-1],
                          ["outage old: it was out for 14h", "failover s: it was out for 30s"])
-
-    def test_a_node_of_0_6_has_no_outages_but_all_else(self):
-        node = self.serve([*blips(0), event(9, None, "drained", None, None, absent_id="b")], kept_since=at(-AHEAD))
-        node.is_of_0_6 = True
-        self.assertEqual([one["kind"] for one in self.history()["episodes"]], ["crashed", "drained"])
 
     def test_a_node_that_was_cut_off_keeps_its_events_and_says_that_some_may_be_missing(self):
         self.serve(blips(120), [gap(100, 200, "isolated")])
@@ -157,10 +149,6 @@ class Command(BothReaders, CommandTest):
     def text(self, *words):
         done = self.muster("history", *words)
         return done.stdout + done.stderr
-
-    def cases(self):
-        return super().cases() | {f"{name}, at 0.5.0": (histories.as_of_0_5(events), expected)
-                                  for name, (events, expected) in histories.CASES.items()}
 
     def numbers(self, *words):
         return [json.loads(line)["number"] for line in self.muster("events", "--json", *words).stdout.splitlines()]
@@ -316,8 +304,8 @@ class Command(BothReaders, CommandTest):
             self.assertEqual(self.numbers("--since", "1d"), list(range(1, 1301)))
         self.assertEqual(self.numbers("--limit", "1250"), list(range(51, 1301)))
         node.failures = 100
-        done = self.muster("events", "--since", "1d")
-        self.assertEqual((len(done.stdout.splitlines()), UNREADABLE in done.stderr), (1 + 1100, True))
+        self.assertEqual(self.numbers("--since", "1d"), list(range(301, 1301)), "the newest page, without a hole")
+        self.assertIn(UNREADABLE, self.muster("events", "--since", "1d").stderr)
 
     def test_events_and_why_do_not_take_a_partial_page_for_none(self):
         node = self.serve([comes(0, "a"), leaves(9, "a")], [gap(3, 5)])
