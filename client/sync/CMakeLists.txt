@@ -21,10 +21,6 @@ target_link_libraries(muster_sync_base PUBLIC muster_client muster_options nlohm
 
 add_library(muster_sync_requests STATIC requests.cpp)
 target_link_libraries(muster_sync_requests PUBLIC muster_sync_base OpenSSL::SSL)
-if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  # g++ 12 reports coroutines of Asio whose memory Asio allocates and frees itself.
-  target_compile_options(muster_sync_requests PUBLIC -Wno-mismatched-new-delete)
-endif()
 
 # muster_sync_test(PROGRAM LIBRARY SOURCE...) adds unit tests to the target muster_sync_tests. Their programs are
 # bin/sync_*_test. `tests/interop/run sync-quick` runs them, and ctest does not.
@@ -93,7 +89,7 @@ muster_batches(muster_sync_core)
 target_link_libraries(muster_sync_core PUBLIC muster_sync_base)
 muster_sync_test(sync_core_test muster_sync_core
   tests/adoption_test.cpp tests/compare_test.cpp tests/events_test.cpp tests/target_test.cpp
-  tests/two_processes_test.cpp)
+  tests/password_file_test.cpp tests/two_processes_test.cpp)
 muster_sync_test(sync_sources_test "muster_sync_kubernetes;muster_sync_regions;muster_sync_core"
   tests/kubernetes_test.cpp tests/pod_copies_test.cpp tests/regions_test.cpp tests/stale_test.cpp tests/imports_test.cpp)
 

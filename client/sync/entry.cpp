@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "proto/model/percent.hpp"
+
 namespace muster::sync {
 namespace {
 
@@ -46,9 +48,7 @@ bool has_no_weight(const Entry& entry) {
 }
 
 std::string escaped_for_nacos(std::string_view text) {
-  std::string out;
-  for (const char c : text) out += c == '/' ? "%2F" : c == '\\' ? "%5C" : c == '%' ? "%25" : std::string(1, c);
-  return out;
+  return model::percent_encode(text, [](char c) { return c != '/' && c != '\\' && c != '%'; });
 }
 
 std::string copy_mark(std::string_view link) {

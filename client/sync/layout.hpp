@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <ranges>
 #include <set>
 #include <string>
 #include <string_view>
@@ -8,6 +9,7 @@
 
 #include "client/sync/entry.hpp"
 #include "muster/error.hpp"
+#include "proto/model/ascii.hpp"
 
 namespace muster::sync {
 
@@ -30,11 +32,8 @@ inline constexpr const char* withdrawn = "withdrawn";
 
 /// Whether the value of a shared list has the member. Blanks around a member do not count.
 inline bool list_has(std::string_view list, std::string_view member) {
-  for (std::size_t at = list.find_first_not_of(" ,"); at < list.size(); at = list.find_first_not_of(" ,", at)) {
-    const std::string_view one = list.substr(at, list.find(',', at) - at);
-    if (one.substr(0, one.find_last_not_of(' ') + 1) == member) return true;
-    at += one.size();
-  }
+  for (const auto one : std::views::split(list, ','))
+    if (model::trimmed(std::string_view(one), " ") == member) return true;
   return false;
 }
 

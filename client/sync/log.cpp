@@ -1,8 +1,8 @@
 #include "client/sync/log.hpp"
 
-#include <array>
+#include <chrono>
 #include <cstdio>
-#include <ctime>
+#include <format>
 #include <string>
 
 #include "client/cli/terminal_text.hpp"
@@ -11,12 +11,8 @@ namespace muster::sync {
 namespace {
 
 void log_line(std::string_view level, std::string_view text) {
-  const std::time_t now = std::time(nullptr);
-  std::tm parts{};
-  gmtime_r(&now, &parts);
-  std::array<char, 32> time{};
-  std::string line(time.data(), std::strftime(time.data(), time.size(), "%FT%TZ ", &parts));
-  line.append(level).append(" ").append(cli::escaped(text)).append("\n");
+  const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+  const std::string line = std::format("{:%FT%TZ} {} {}\n", now, level, cli::escaped(text));
   std::fwrite(line.data(), 1, line.size(), stderr);
 }
 

@@ -27,7 +27,7 @@ class PodCopies {
   /// which an operator has drained or changed stays with its pod, and is never given to another one.
   std::string take_id(const Entry& original);
   /// Leaves out the metadata that release 0.5.0 did not write, if that has made the copy with this id. An upgrade then
-  /// rewrites nothing, and processes of both releases agree.
+  /// rewrites nothing.
   void keep_form_of_earlier_release(Entry& copy) const;
 
  private:

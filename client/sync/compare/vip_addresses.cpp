@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
+#include "proto/model/ascii.hpp"
 #include "proto/model/service_name.hpp"
 
 namespace muster::sync {
@@ -11,11 +13,8 @@ namespace {
 
 std::vector<std::string> trimmed_members(std::string_view list) {
   std::vector<std::string> members;
-  for (std::size_t at = list.find_first_not_of(" ,"); at < list.size(); at = list.find_first_not_of(" ,", at)) {
-    const std::string_view one = list.substr(at, list.find(',', at) - at);
-    members.emplace_back(one.substr(0, one.find_last_not_of(' ') + 1));
-    at += one.size();
-  }
+  for (const auto one : std::views::split(list, ','))
+    if (const auto name = model::trimmed(std::string_view(one), " "); !name.empty()) members.emplace_back(name);
   return members;
 }
 

@@ -4,7 +4,6 @@ add_library(muster_sync_consul STATIC
   catalog.cpp
   follower.cpp
   registry.cpp
-  ${PROJECT_SOURCE_DIR}/proto/model/url_parts.cpp
 )
 muster_batches(muster_sync_consul)
 target_link_libraries(muster_sync_consul PUBLIC muster_sync_requests PRIVATE muster_sync_core)

@@ -6,14 +6,14 @@
 
 #include "client/sync/entry.hpp"
 #include "proto/model/ascii.hpp"
+#include "proto/model/url_parts.hpp"
 
 namespace muster::sync::etcd {
 
 bool names_an_address(std::string_view text) {
-  if (const auto scheme = text.find("://"); scheme != std::string_view::npos) text.remove_prefix(scheme + 3);
-  text = text.substr(0, text.find_first_of("/?"));
+  const auto url = model::split_url(text);
   Entry unused;
-  return read_address(text.substr(text.rfind('@') + 1), unused);
+  return url && read_address(url->authority, unused);
 }
 
 bool describes_an_instance(const std::string& value) {

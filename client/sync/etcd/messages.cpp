@@ -1,40 +1,25 @@
 #include "client/sync/etcd/messages.hpp"
 
-#include <openssl/evp.h>
-
 #include <algorithm>
 #include <nlohmann/json.hpp>
 #include <stdexcept>
 
 #include "client/cpp/src/registry/names.hpp"
+#include "proto/model/base64.hpp"
 
 namespace muster::sync::etcd {
 namespace {
 
+using model::to_base64;
 using nlohmann::json;
 
 constexpr int unknown_code = 2;
 constexpr std::string_view no_bound("\0", 1);
 
-const unsigned char* bytes_of(std::string_view text) {
-  return reinterpret_cast<const unsigned char*>(text.data());
-}
-
-std::string to_base64(std::string_view bytes) {
-  std::string text((bytes.size() + 2) / 3 * 4 + 1, '\0');
-  EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()), bytes_of(bytes), static_cast<int>(bytes.size()));
-  text.pop_back();
-  return text;
-}
-
-std::string from_base64(std::string_view text) {
-  std::string bytes((text.size() + 3) / 4 * 3, '\0');
-  const int size =
-      EVP_DecodeBlock(reinterpret_cast<unsigned char*>(bytes.data()), bytes_of(text), static_cast<int>(text.size()));
-  const int padding = text.ends_with("==") ? 2 : text.ends_with('=') ? 1 : 0;
-  if (size < padding) throw std::invalid_argument("not Base64");
-  bytes.resize(static_cast<std::size_t>(size - padding));
-  return bytes;
+std::string bytes_at(const json& pair, const char* name) {
+  auto bytes = model::from_base64(pair.value(name, ""));
+  if (!bytes) throw std::invalid_argument("not Base64");
+  return *std::move(bytes);
 }
 
 /// Returns the first key after all with this prefix. Empty if there is none.
@@ -77,9 +62,9 @@ std::int64_t number_at(const json& object, const char* name) {
 }
 
 Reply::Pair pair_of(const json& pair, bool deleted) {
-  Reply::Pair read{.key = from_base64(pair.value("key", "")), .revision = number_at(pair, "mod_revision")};
+  Reply::Pair read{.key = bytes_at(pair, "key"), .revision = number_at(pair, "mod_revision")};
   read.lease = number_at(pair, "lease");
-  if (!deleted) read.value = from_base64(pair.value("value", ""));
+  if (!deleted) read.value = bytes_at(pair, "value");
   return read;
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "proto/model/ascii.hpp"
 #include "proto/model/limits.hpp"
 
 namespace muster::sync::kubernetes {
@@ -105,13 +106,6 @@ bool is_weight(const std::string& text) {
   return read.ec == std::errc() && read.ptr == end && weight <= pod_weight_max;
 }
 
-/// Annotations written as a block of YAML end with a line break.
-std::string without_outer_space(const std::string& text) {
-  constexpr const char* space = " \t\r\n";
-  const auto first = text.find_first_not_of(space);
-  return first == std::string::npos ? std::string() : text.substr(first, text.find_last_not_of(space) + 1 - first);
-}
-
 /// Returns the key of the metadata that a label or annotation sets.
 Result<std::string> metadata_key_of(const std::string& label) {
   if (label == "muster/tags") return std::string("consul-tags");
@@ -159,7 +153,8 @@ Description description_of(const Object& object, const Object* service) {
     if (std::ranges::count(keys_only_for_labels, std::string_view(label)) != 0) continue;
     const auto key = metadata_key_of(label);
     if (!key) out.mistakes.push_back(key.error().message);
-    const std::string value = without_outer_space(one->second);
+    // Annotations written as a block of YAML end with a line break.
+    const std::string value(model::trimmed(one->second, model::white_space));
     if (!key || (value.empty() && !label.starts_with(metadata_prefix))) continue;
     if (const std::string fault = fault_of_value(*key, value, out); !fault.empty()) {
       out.mistakes.push_back(std::string(label).append(" ").append(fault));

@@ -90,7 +90,7 @@ class Instances {
 /// The addresses of such a name change, and its certificate has none of them.
 void keep_name(Entry& entry) {
   entry.metadata["muster-by-name"] = "true";
-  entry.metadata["consul-url"] = entry.host;  // nodes of release 0.5.0 know only this key
+  entry.metadata["consul-url"] = entry.host;  // for the callers of Consul's API
 }
 
 Records records_of_balancer(const Object& service, Pods pods) {

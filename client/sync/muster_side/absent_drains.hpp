@@ -9,7 +9,7 @@
 namespace muster::sync {
 
 /// Asks for the drains that muster keeps for the link's copies of pods that are not registered now. Each entry has the
-/// service, the id and the last metadata. A failed request gives none, and so does a node of release 0.5.0.
+/// service, the id and the last metadata. A failed request gives none.
 std::vector<Entry> read_absent_drains(Connection& connection, const std::string& link);
 
 }  // namespace muster::sync

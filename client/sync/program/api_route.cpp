@@ -1,22 +1,13 @@
 #include "client/sync/program/api_route.hpp"
 
-#include <openssl/evp.h>
-
 #include <algorithm>
-#include <vector>
 
 #include "client/cli/variables.hpp"
+#include "proto/model/base64.hpp"
 #include "proto/model/url_parts.hpp"
 
 namespace muster::sync {
 namespace {
-
-std::string basic_authorization(const std::string& login) {
-  const std::vector<unsigned char> plain(login.begin(), login.end());
-  std::vector<unsigned char> encoded((plain.size() + 2) / 3 * 4 + 1);
-  const int length = EVP_EncodeBlock(encoded.data(), plain.data(), static_cast<int>(plain.size()));
-  return "Basic " + std::string(encoded.begin(), encoded.begin() + length);
-}
 
 Result<void> read_api_path(std::string path, Target& target) {
   const auto is_wrong = [](char c) { return c <= ' ' || c > '~' || c == '?' || c == '#'; };
@@ -39,7 +30,7 @@ Result<void> read_proxy(const std::string& text, Target& target) {
   const std::string login = cli::variable("SYNC_PROXY_LOGIN");
   if (login.empty()) return {};
   if (login.find(':') == std::string::npos) return Error(ErrorKind::invalid, "SYNC_PROXY_LOGIN must be USER:PASSWORD");
-  target.proxy_authorization = basic_authorization(login);
+  target.proxy_authorization = "Basic " + model::to_base64(login);
   return {};
 }
 

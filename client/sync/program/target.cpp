@@ -1,8 +1,8 @@
 #include "client/sync/program/target.hpp"
 
 #include <algorithm>
-#include <charconv>
 
+#include "proto/model/percent.hpp"
 #include "proto/model/service_name.hpp"
 
 namespace muster::sync {
@@ -14,21 +14,12 @@ Error wrong_url(const std::string& why) {
 
 Result<std::string> read_path(std::string_view text) {
   while (text.ends_with('/')) text.remove_suffix(1);
-  std::string path;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    auto byte = static_cast<unsigned char>(text[at]);
-    if (byte == '?' || byte == '#') return wrong_url("takes no query and no fragment; use options");
-    if (byte == '%') {
-      const auto digits = text.substr(at + 1, 2);
-      const char* end = digits.data() + digits.size();
-      if (digits.size() != 2 || std::from_chars(digits.data(), end, byte, 16).ptr != end)
-        return wrong_url("has a % without two hex digits");
-      at += 2;
-    }
-    if (byte < ' ') return wrong_url("has a control character");
-    path += static_cast<char>(byte);
-  }
-  return path;
+  if (text.find_first_of("?#") != std::string_view::npos)
+    return wrong_url("takes no query and no fragment; use options");
+  auto path = model::percent_decode(text);
+  if (!path) return wrong_url("has a % without two hex digits");
+  if (std::ranges::any_of(*path, [](unsigned char c) { return c < ' '; })) return wrong_url("has a control character");
+  return *std::move(path);
 }
 
 }  // namespace

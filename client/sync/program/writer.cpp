@@ -13,18 +13,13 @@ namespace {
 
 constexpr std::size_t writes_max = 100;  // in one call of the other registry
 
-/// Clears `asks_for_spare_room` if the node is of a release that does not know spare room.
-Result<Admin::Response> send_step(Connection& connection, const Task& task, bool& asks_for_spare_room) {
+Result<Admin::Response> send_step(Connection& connection, const Task& task, bool asks_for_spare_room) {
   const Write& write = task.step.write;
   const std::string path = Admin::instance_path(task.service, write.key);
   if (write.kind == Write::Kind::remove) return connection.request({.method = "DELETE", .path = path});
-  if (asks_for_spare_room) {
-    auto response =
-        connection.request({.method = "PUT", .path = path, .query = {{"spare", "true"}}, .body = write.value});
-    if (response || response.error().field != "spare") return response;
-    asks_for_spare_room = false;
-  }
-  return connection.request({.method = "PUT", .path = path, .body = write.value});
+  Admin::Query query;
+  if (asks_for_spare_room) query.emplace_back("spare", "true");
+  return connection.request({.method = "PUT", .path = path, .query = std::move(query), .body = write.value});
 }
 
 Outcome send_to_muster(Connection& connection, std::span<const Task> tasks, bool in_a_hurry, bool asks_for_spare_room) {
@@ -88,7 +83,7 @@ Outcome Writer::write(Side side, std::span<const Task> tasks, bool in_a_hurry) {
 
 std::string Writer::refusal_of(Side side, const Task& task) {
   if (side == Side::other) return other_.refusal_of(task.step.write.key);
-  // Every release refuses an unknown field, but checks the role and the name first.
+  // A node refuses an unknown field, but checks the role and the name first.
   const std::string body = R"({"only_a_trial":true})";
   const auto response = connections_[0].request(
       {.method = "PUT", .path = Admin::instance_path(task.service, task.step.write.key), .body = body});

@@ -8,12 +8,12 @@
 #include <strings.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "client/cpp/src/registry/names.hpp"
 #include "client/sync/zookeeper/instance_json.hpp"
 #include "client/sync/zookeeper/layouts.hpp"
 #include "client/sync/zookeeper/node_path.hpp"
+#include "proto/model/percent.hpp"
 
 namespace muster::sync::zookeeper {
 namespace {
@@ -21,19 +21,9 @@ namespace {
 /// Marks the copy of a provider with a short name.
 constexpr const char* short_name_key = "muster-short-name";
 
-std::string form_decoded(std::string_view text) {
-  std::string decoded;
-  for (std::size_t at = 0; at < text.size(); ++at) {
-    unsigned char byte = 0;
-    const char* digits = text.data() + at + 1;
-    if (text[at] == '%' && at + 2 < text.size() && std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2) {
-      decoded += static_cast<char>(byte);
-      at += 2;
-    } else {
-      decoded += text[at] == '+' ? ' ' : text[at];
-    }
-  }
-  return decoded;
+/// A name with a wrong escape was not encoded.
+std::string form_decoded(const std::string& name) {
+  return model::percent_decode(name, /*plus_is_space=*/true).value_or(name);
 }
 
 /// Removes the text up to the separator, or all of it, and returns that.
