@@ -169,6 +169,11 @@ class Verdicts(unittest.TestCase):
                     code, output = lint({"a.py": "", "a.js": "", "a.cpp": "", "a.go": "", "A.java": "", "a.rs": ""})
                 self.assertEqual((code, output.count(" could not run: ")), (1, 8), output)
 
+    def test_a_three_way_comparison_passes(self):
+        source = "#include <compare>\nstruct A {\n  int a;\n  auto operator<=>(const A&) const = default;\n};\n"
+        code, output = lint({"a.cpp": source + "bool differ(A x, A y) { return x < y || (x <=> y) > 0; }\n"})
+        self.assertEqual((code, output.splitlines()[-1]), (0, "2 passed, 0 failed"), output)
+
     def test_a_member_may_have_an_empty_default_but_no_redundant_initializer_in_a_constructor(self):
         source = "struct A {\n  A();\n};\nstruct B {\n  A a{};\n};\nstruct C {\n  C() : a{} {}\n  A a;\n};\n"
         _, output = lint({"a.cpp": source})
