@@ -22,7 +22,7 @@ constexpr std::size_t troubles_max = 8;
 
 /// Returns `3 down, 1 ok`.
 std::string service_states_text(const Document& summary) {
-  const Document counts = summary["service_states"];
+  const Document counts = summary["service_states"] ? summary["service_states"] : summary["health"];
   std::vector<std::string> parts;
   for (const char* state :
        {"down", "gone", "ended", "not_responding", "failed_over", "degraded", "on_reserve", "reduced", "ok"}) {

@@ -113,8 +113,9 @@ void print_services(Session& session, const std::vector<Document>& services, con
   }
   table.print();
   for (const Document& service : services) print_affected_callers(session, service["name"].text());
+  const Document counts = summary["service_states"] ? summary["service_states"] : summary["health"];
   std::int64_t more = 0;
-  for (const auto& [state, count] : summary["service_states"].members()) {
+  for (const auto& [state, count] : counts.members()) {
     if (is_one_of(state, {"ok", "reduced"})) continue;
     more += count.number() - std::ranges::count(services, state, [](const Document& one) {
               return one["state"].text(one["health"].text());

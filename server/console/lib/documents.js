@@ -16,7 +16,7 @@
  * @typedef {{total: number, services: Service[], next: string | null, suggestion?: string}} ServicePage
  * @typedef {Counts & {services: number, health: Record<string, number>, troubled: Service[],
  *   overdue_hosts: OverdueHost[], certificate: {expires_at: string} | null,
- *   service_states: Record<string, number>}} Summary
+ *   service_states?: Record<string, number>}} Summary
  * @typedef {{address: string, host_name: string | null, health: string, instances: number, states: States,
  *   services: string[], services_total: number, absent_drains: number, drain: Override | null}} Host
  * @typedef {{total: number, health: Record<string, number>, hosts: Host[], next: string | null}} HostPage

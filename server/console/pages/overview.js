@@ -18,7 +18,7 @@ import { card, items, link } from '../parts/layout.js';
 import { loadOutages } from '../parts/outages.js';
 import { loadProblems } from '../parts/problems.js';
 import { readServices, serviceTable } from '../parts/service_list.js';
-import { lookOfService, outagePhrase, SERVICE_STATES } from '../parts/service_states.js';
+import { lookOfService, outagePhrase, SERVICE_STATES, serviceCounts } from '../parts/service_states.js';
 import { countStates, LOOKS, STATES } from '../parts/states.js';
 import { welcome } from '../parts/welcome.js';
 
@@ -51,7 +51,7 @@ function outageVerdicts({ worst, total }) {
 
 /** @param {Summary} summary @param {Outages} outages @returns {Look | false} */
 function reserveVerdict(summary, { onReserve }) {
-  const total = summary.service_states.on_reserve;
+  const total = serviceCounts(summary).on_reserve;
   const subject = total === 1 ? `${subjectOf(onReserve.map(({ name }) => name))} is` : `${count(total, 'service')} are`;
   return onReserve.length > 0 && { ...LOOKS.on_reserve, word: `${subject} on reserve` };
 }
@@ -135,7 +135,7 @@ const more = (hidden, what, target) =>
 /** A drained host reduces many services at once, which would fill the card. @param {Summary} summary
  * @returns {Promise<{services: ServicePage, reduced: number}>} `reduced` counts those that are left out */
 async function loadServices(summary) {
-  const all = summary.service_states.reduced;
+  const all = serviceCounts(summary).reduced;
   const reduced = all > REDUCED_ROWS ? all : 0;
   const states = SERVICE_STATES.filter((state) => state !== 'reduced' || reduced === 0);
   return { services: await readServices(states, { limit: 8, details: true }), reduced };

@@ -5,7 +5,7 @@ import { href } from '../lib/place.js';
 import { count } from '../lib/text.js';
 import { chips, heading, link, note, pager } from '../parts/layout.js';
 import { readServices, serviceTable } from '../parts/service_list.js';
-import { SERVICE_STATES } from '../parts/service_states.js';
+import { SERVICE_STATES, serviceCounts } from '../parts/service_states.js';
 import { LOOKS } from '../parts/states.js';
 import { welcome } from '../parts/welcome.js';
 
@@ -15,7 +15,7 @@ export async function services({ query: { q, health = '', after } }) {
   const [page, summary] = await Promise.all([
     readServices(health ? [health] : SERVICE_STATES, { limit: 100, details: true, q, after }), read('summary')]);
   const choices =
-    SERVICE_STATES.map((value) => ({ value, word: LOOKS[value].word, count: summary.service_states[value] ?? 0 }));
+    SERVICE_STATES.map((value) => ({ value, word: LOOKS[value].word, count: serviceCounts(summary)[value] ?? 0 }));
   const all = choices.reduce((sum, choice) => sum + choice.count, 0);
   const below = q
     ? [`${count(page.total, 'name')} with “${q}”. `, link(href(['services']), 'Show all')]

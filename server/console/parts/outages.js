@@ -10,7 +10,7 @@ import { instanceHref, serviceHref } from '../lib/place.js';
 import { departureSentence } from './events.js';
 import { link } from './layout.js';
 import {
-  lookOfService, OUTAGE_STATES, outagePhrase, outageSentences, serviceSentence, stateOfService,
+  lookOfService, OUTAGE_STATES, outagePhrase, outageSentences, serviceCounts, serviceSentence, stateOfService,
 } from './service_states.js';
 import { countStates, doesNotRespond, patienceSentence, whySentences } from './states.js';
 
@@ -39,7 +39,7 @@ const beginOf = ({ outage, gone_since: gone }) => Date.parse(outage?.since ?? go
 /** The outage with the most callers comes first. Among equals, that is one without a reserve, and then the latest.
  * @param {Summary} summary @returns {Promise<Outages>} */
 export async function loadOutages(summary) {
-  const counts = summary.service_states;
+  const counts = serviceCounts(summary);
   /** @param {number} expected @param {import('../lib/place.js').Query} query @returns {Promise<Service[]>} */
   const rows = async (expected, query) => (expected > 0 ? (await read('services', query)).services : []);
   const [ended, onReserve] = await Promise.all([

@@ -1,5 +1,5 @@
 // How the state of a whole service looks, and its sentences. client/cli/service_rows.hpp has the same words.
-/** @import {Service, ServiceState, States} from '../lib/documents.js' */
+/** @import {Service, ServiceState, States, Summary} from '../lib/documents.js' */
 import { h } from '../lib/dom.js';
 import { OUTAGE_CAUSE_WORDS } from '../lib/outage_causes.js';
 import { hasReserveApart } from '../lib/own_instances.js';
@@ -22,6 +22,9 @@ export const lookOfService = (service) => LOOKS[stateOfService(service)] ?? LOOK
 /** Flapping is a mark beside the state. @param {ServiceState} service */
 export const serviceBadges = (service) =>
   [badge(lookOfService(service)), ...(service.flapping ? [badge(LOOKS.flapping)] : [])];
+
+/** How many services are in each state. @param {Summary} summary @returns {Record<string, number>} */
+export const serviceCounts = (summary) => summary.service_states ?? summary.health;
 
 /** The states of its own instances, from a row with details. @param {Service} service @returns {States} */
 export const ownStates = (service) => service.own_states ?? {};
