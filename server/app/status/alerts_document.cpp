@@ -262,6 +262,7 @@ void add_troubled_services(const AlertFacts& facts, std::vector<Alert>& out) {
   add("MusterAddressTaken", "Another instance may have taken the address of ", troubled.address_taken);
   if (troubled.suspected.empty()) return;
   std::vector<std::string> pairs;
+  pairs.reserve(troubled.suspected.size());
   for (const auto& [key, successor] : troubled.suspected)
     pairs.push_back(name_of_instance(key) + " (by " +
                     (successor.id.empty() ? "another service" : name_of_instance(successor)) + ")");

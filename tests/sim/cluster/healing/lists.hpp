@@ -19,7 +19,7 @@ struct Target {
   std::string endpoint;  ///< ADDRESS:PORT
   double weight = usual_weight;
 
-  auto operator<=>(const Target&) const = default;  // NOLINT(modernize-use-nullptr): it misreads the generated code
+  auto operator<=>(const Target&) const = default;
 };
 
 /// The instances that a caller takes for UP.
