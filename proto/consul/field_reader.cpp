@@ -33,8 +33,7 @@ bool FieldReader::count_or_warn(Element value, std::uint32_t& out) {
 bool FieldReader::warn(std::string_view field, std::string_view message) {
   constexpr std::size_t field_bytes_max = 64, enough_bytes = 800;
   std::string sentence = std::string(field.substr(0, field_bytes_max)).append(" ").append(message).append(".");
-  std::ranges::replace_if(
-      sentence, [](char c) { return c < ' ' || c > '~'; }, '?');
+  std::ranges::replace_if(sentence, [](char c) { return c < ' ' || c > '~'; }, '?');
   if (warnings_.size() < enough_bytes && warnings_.find(sentence) == std::string::npos)
     warnings_.append(warnings_.empty() ? "" : " ").append(sentence);
   return true;

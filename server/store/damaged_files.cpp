@@ -19,7 +19,7 @@ std::string recovery_mark_of(const std::filesystem::path& path) {
 }
 
 bool is_name_taken(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   try_patiently([&] { return ::lstat(path.c_str(), &status) == 0 || !is_read_error(errno); });
   return status.st_mode != 0;
 }
@@ -64,7 +64,7 @@ void mark_recovered(const std::string& path) {
 }
 
 std::uint64_t modified_ms(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   ::stat(path.c_str(), &status);
   return static_cast<std::uint64_t>(status.st_mtim.tv_sec * 1000 + status.st_mtim.tv_nsec / 1'000'000);
 }

@@ -61,7 +61,7 @@ struct Inaccessible : std::runtime_error {
 }
 
 bool has_content(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   if (::stat(path.c_str(), &status) != 0 && is_read_error(errno)) fail_to_read(path, errno);
   return S_ISREG(status.st_mode) && status.st_size > 0;
 }
@@ -125,7 +125,7 @@ int checkpoint_if_due(void* /*context*/, sqlite3* connection, const char* name, 
 
 /// 0 if the file is missing. Throws Inaccessible if the system does not tell.
 ino_t inode_of(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   if (try_patiently([&] { return ::stat(path.c_str(), &status) == 0 || !is_read_error(errno); })) return status.st_ino;
   const int error = errno;
   throw Inaccessible(failure(path, "read", error));
@@ -258,7 +258,7 @@ Problem Database::erase_if(const std::function<bool(const model::Key&, std::stri
 }
 
 Problem Database::lack_of_room() const {
-  struct statvfs disk {};
+  struct statvfs disk{};
   const std::string directory = checked_directory_of(data_directory_);
   if (::statvfs(directory.c_str(), &disk) != 0 && ::statvfs(data_directory_.c_str(), &disk) != 0) return std::nullopt;
   if (disk.f_blocks == 0 || std::uint64_t{disk.f_bavail} * disk.f_frsize >= room_bytes_min) return std::nullopt;

@@ -66,14 +66,14 @@ std::uint64_t count_in(const sqlite::Statement& row, int column) {
 
 /// All zero if the file is missing.
 struct stat file_status(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   if (::stat(path.c_str(), &status) != 0) status = {};
   return status;
 }
 
 /// False if the disk does not tell.
 bool is_gone_or_replaced(const std::string& path, ino_t inode) {
-  struct stat status {};
+  struct stat status{};
   return ::stat(path.c_str(), &status) == 0 ? status.st_ino != inode : errno == ENOENT;
 }
 
@@ -233,7 +233,7 @@ Problem EventFile::open(std::optional<Found>& found) {
 }
 
 Problem EventFile::repair() {
-  struct statvfs disk {};
+  struct statvfs disk{};
   if (::statvfs(directory_.c_str(), &disk) == 0 && disk.f_blocks != 0 &&
       std::uint64_t{disk.f_bavail} * disk.f_frsize < 2 * size() + event_room_min)
     return "the disk has no room to repair " + path_;
@@ -327,7 +327,7 @@ Problem EventFile::read(const Range& range, const Visit& visit) {
 Problem EventFile::write(const EventBlocks& blocks, const EventMark& mark,
                          const std::shared_ptr<const EventContext>& context, const EventExpiry& expiry) {
   if (is_unread_) return path_ + " has not been read yet";
-  struct statvfs disk {};
+  struct statvfs disk{};
   if (::statvfs(directory_.c_str(), &disk) != 0) return failure(directory_, "read", errno);
   const std::uint64_t size_before = size();
   const std::uint64_t room = disk.f_blocks == 0 ? 4 * bytes_max_ + event_room_min  // it does not tell its size

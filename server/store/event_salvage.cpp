@@ -52,7 +52,7 @@ class RawFile {
  public:
   explicit RawFile(const std::string& path) : file_(::open(path.c_str(), O_RDONLY | O_CLOEXEC)) {
     if (!file_.is_open() && errno == ENOENT) return;
-    struct stat status {};
+    struct stat status{};
     if (!file_.is_open() || ::fstat(file_.get(), &status) != 0) throw std::system_error(errno, std::generic_category());
     size_ = static_cast<std::uint64_t>(status.st_size);
   }

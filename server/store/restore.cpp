@@ -23,7 +23,7 @@ constexpr std::size_t copy_piece_bytes = std::size_t{1} << 20;
 
 /// Root often restores for a node that runs as another user. Returns 0 or the errno.
 int give_to_owner_of(const std::string& directory, const FileDescriptor& file) {
-  struct stat status {};
+  struct stat status{};
   if (::stat(directory.c_str(), &status) != 0) return errno;
   if (::geteuid() != 0 || status.st_uid == 0) return 0;
   return ::fchown(file.get(), status.st_uid, status.st_gid) == 0 ? 0 : errno;
@@ -45,7 +45,7 @@ FileDescriptor open_lock_of(const std::string& directory) {
 /// Keeps the modification time, from which a node learns the age of a snapshot.
 Problem copy_backup(const std::string& backup, const std::string& copy, const std::string& directory) {
   const FileDescriptor from(::open(backup.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
-  struct stat status {};
+  struct stat status{};
   if (!from.is_open() || ::fstat(from.get(), &status) != 0) return failure(backup, "read", errno);
   const FileDescriptor to = create_file(copy);
   if (const int error = to.is_open() ? give_to_owner_of(directory, to) : errno) return failure(copy, "written", error);

@@ -101,8 +101,7 @@ unsigned Downtime::pattern() const {
 }
 
 std::string served_by(const Downtime& downtime) {
-  return few_names(
-      downtime.reserves, [](std::string_view name) { return name; }, std::identity());
+  return few_names(downtime.reserves, [](std::string_view name) { return name; }, std::identity());
 }
 
 std::string downtime_text(const Downtime& downtime) {

@@ -118,8 +118,7 @@ void add_registry_episodes(const std::vector<RegistryEvent>& events, const Gaps&
   for (const auto& round : rounds_of(restarts)) {
     const auto overlap = [](const Absence& one, const Absence& next) { return next.from < one.until; };
     if (round.size() > 1 && std::ranges::adjacent_find(round, overlap) == round.end()) {
-      const std::string nodes = few_names(
-          round, [](const Absence& one) { return one.node; }, std::identity());
+      const std::string nodes = few_names(round, [](const Absence& one) { return one.node; }, std::identity());
       out.push_back(of_registry(round.front().from, round.back().until, "rolling restart",
                                 counted(std::ssize(round), "node"),
                                 nodes + " shut down and came back, one after the other"));

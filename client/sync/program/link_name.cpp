@@ -26,8 +26,7 @@ std::string default_link_name(const Target& target, const std::string& layout) {
   std::string all = layout + " " + target.path;
   for (const std::string& server : servers) all.append(" ").append(server);
   std::string name = model::service_key(target.scheme + target.path).substr(0, readable_max);
-  std::replace_if(
-      name.begin(), name.end(), [](char c) { return !fits_link_name(c); }, '-');
+  std::replace_if(name.begin(), name.end(), [](char c) { return !fits_link_name(c); }, '-');
   return name + "-" + registry::sha256(all).substr(0, 6);
 }
 

@@ -97,14 +97,12 @@ Encoding Lists::encoding_of(const Question& question) {
 }
 
 void Lists::read(const Question& question, const std::string& key, LiveList::Done done) {
-  cache_.at(key)->read(
-      state_of(question), [&] { return encoding_of(question); }, std::move(done));
+  cache_.at(key)->read(state_of(question), [&] { return encoding_of(question); }, std::move(done));
 }
 
 LiveList::Followed Lists::follow(const Question& question, const std::string& key, core::Monotonic since,
                                  const std::shared_ptr<WatchGroup>& group, const std::optional<ListState>& known) {
-  return cache_.at(key)->follow(
-      state_of(question), [&] { return encoding_of(question); }, since, group, known);
+  return cache_.at(key)->follow(state_of(question), [&] { return encoding_of(question); }, since, group, known);
 }
 
 AnswerPtr Lists::encode(Question question, core::ListView instances) const {

@@ -26,8 +26,7 @@ std::optional<bool> read_enable(const Exchange& exchange) {
 std::string maintenance_reason(const Exchange& exchange) {
   std::string reason(
       model::utf8_prefix(exchange.target.parameter("reason").value_or(""), maintenance_reason_bytes_max));
-  std::ranges::replace_if(
-      reason, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
+  std::ranges::replace_if(reason, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
   return reason.empty() ? "no reason" : reason;
 }
 

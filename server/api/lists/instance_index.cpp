@@ -66,10 +66,7 @@ void InstanceIndex::when_ready(const core::RegistryViewPtr& registry, ListCache&
   };
   cache.at(list_key({"index", std::to_string(slot_)}))
       ->read(
-          {registry},
-          [&] {
-            return Encoding{missing, index_all, priority};
-          },
+          {registry}, [&] { return Encoding{missing, index_all, priority}; },
           [tell = std::move(done)](const ListResult& result) { tell(result.list != nullptr); });
 }
 

@@ -39,16 +39,14 @@ Encoding Lists::encoding_of(const ListQuery& query, const core::ServiceViewPtr& 
 
 void Lists::read_hosts(const ListQuery& query, LiveList::Done done) {
   const core::ServiceViewPtr view = registry_.service(query.service.key);
-  list_of(query)->read(
-      {view}, [&] { return encoding_of(query, view); }, std::move(done));
+  list_of(query)->read({view}, [&] { return encoding_of(query, view); }, std::move(done));
 }
 
 LiveList::Followed Lists::follow_hosts(const ListQuery& query, core::Monotonic since,
                                        const std::shared_ptr<WatchGroup>& group,
                                        const std::optional<ListState>& known) {
   const core::ServiceViewPtr view = registry_.service(query.service.key);
-  return list_of(query)->follow(
-      {view}, [&] { return encoding_of(query, view); }, since, group, known);
+  return list_of(query)->follow({view}, [&] { return encoding_of(query, view); }, since, group, known);
 }
 
 void Lists::report_on_service(const wire::ServiceName& name, const std::string& key,

@@ -241,8 +241,7 @@ void Naming::cancel(const core::CallerPtr& caller, const std::vector<core::Entry
     if (core::is_checked(entry->record) == ephemeral) continue;
     const bool is_renewed = registry.core().instance(entry->key()).lease == core::LeaseState::ok;
     if (is_held(*entry) && (holders.has(entry->key()) || (is_renewed && !registry.core().refill().single)))
-      holders.withdraw(
-          caller, *entry, caller->keeps_connection ? open.one_more() : [](const core::Outcome&) {});
+      holders.withdraw(caller, *entry, caller->keeps_connection ? open.one_more() : [](const core::Outcome&) {});
     else
       registry.execute(caller, core::Cancel{entry->key()}, /*confirm=*/!ephemeral, open.one_more());
   }

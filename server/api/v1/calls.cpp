@@ -19,7 +19,7 @@ namespace {
 
 /// Writes one end of each call: `&peer::Call::caller` or `&peer::Call::callee`.
 void write_call_ends(muster::v1::JsonWriter& out, std::string_view key, const std::vector<peer::Call>& calls,
-                     std::string peer::Call::*end) {
+                     std::string peer::Call::* end) {
   out.key(key).open_array();
   for (const peer::Call& call : calls) {
     out.open_object().text_or_null("service", call.*end);

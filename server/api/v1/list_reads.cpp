@@ -113,10 +113,7 @@ void ListReads::index_first(const ExchangePtr& exchange, const core::ServiceView
   };
   cache_.at(list_key({"index", view->name}))
       ->read(
-          {view},
-          [&] {
-            return Encoding{EncodingCost::max(), index, ListPriority::filtered};
-          },
+          {view}, [&] { return Encoding{EncodingCost::max(), index, ListPriority::filtered}; },
           [exchange, next = std::move(then)](const ListResult& result) {
             result.list ? next() : exchange->respond(not_encoded(result));
           });

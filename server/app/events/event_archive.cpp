@@ -54,15 +54,12 @@ void EventArchive::load_again() {
   static constexpr int pause_factor = 100;
   const core::Monotonic began = Clock::monotonic();
   if (began < unread_->next_try) return;
-  writing_ = worker_.submit(
-      [this] {
-        return std::pair{file_.load(0), file_.is_unread()};
-      },
-      [this, began](const std::optional<std::pair<StoredEvents::Loaded, bool>>& result) {
-        writing_ = false;
-        unread_->next_try = began + (Clock::monotonic() - began) * pause_factor;
-        if (result && !result->second) on_loaded_again(result->first);
-      });
+  writing_ = worker_.submit([this] { return std::pair{file_.load(0), file_.is_unread()}; },
+                            [this, began](const std::optional<std::pair<StoredEvents::Loaded, bool>>& result) {
+                              writing_ = false;
+                              unread_->next_try = began + (Clock::monotonic() - began) * pause_factor;
+                              if (result && !result->second) on_loaded_again(result->first);
+                            });
 }
 
 void EventArchive::on_loaded_again(const StoredEvents::Loaded& loaded) {

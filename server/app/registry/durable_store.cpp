@@ -88,15 +88,12 @@ void DurableStore::run(std::function<store::Problem()> job, Finished finished) {
     bool found_damage = false;
   };
   if (!background_) background_.emplace(loop_, log_, std::numeric_limits<std::size_t>::max());
-  background_->submit(
-      [this, work = std::move(job)] {
-        return Result{work(), database_->take_damage()};
-      },
-      [this, finish = std::move(finished)](const std::optional<Result>& result) {
-        if (!result) return finish(job_failure_text);
-        must_rewrite_all_ = must_rewrite_all_ || result->found_damage;
-        finish(result->problem);
-      });
+  background_->submit([this, work = std::move(job)] { return Result{work(), database_->take_damage()}; },
+                      [this, finish = std::move(finished)](const std::optional<Result>& result) {
+                        if (!result) return finish(job_failure_text);
+                        must_rewrite_all_ = must_rewrite_all_ || result->found_damage;
+                        finish(result->problem);
+                      });
 }
 
 void DurableStore::save_records(core::Save entries) {

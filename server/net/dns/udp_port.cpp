@@ -15,7 +15,7 @@ namespace {
 constexpr int socket_buffer_bytes = 2 << 20;
 
 template <class Info, class Member>
-void clear_member(cmsghdr& control, Member Info::*member) {
+void clear_member(cmsghdr& control, Member Info::* member) {
   Info info;
   std::memcpy(&info, CMSG_DATA(&control), sizeof info);
   info.*member = 0;

@@ -43,7 +43,7 @@ TEST_CASE_METHOD(FreshDatabase, "database: it stays locked when a reload checks 
   REQUIRE_FALSE(put("first"));
   CHECK(DataDirectory::problem_of(directory.path).empty());
   const FileDescriptor file(::open(files.database.c_str(), O_RDONLY | O_CLOEXEC));
-  struct flock lock {};
+  struct flock lock{};
   lock.l_type = F_RDLCK;
   REQUIRE(::fcntl(file.get(), F_OFD_GETLK, &lock) == 0);  // unlike F_GETLK, it sees the locks of this process
   CHECK(lock.l_type == F_WRLCK);

@@ -23,9 +23,8 @@ struct KilledDatabase {
     const TemporaryDirectory running;
     for (const std::string half : {"first", "second"}) {
       Database database(running.path, /*is_damaged=*/false);
-      REQUIRE_FALSE(database.put(rows / 2, [&](std::size_t at) {
-        return Row{{half, std::to_string(at)}, std::string(3000, 'x')};
-      }));
+      REQUIRE_FALSE(database.put(
+          rows / 2, [&](std::size_t at) { return Row{{half, std::to_string(at)}, std::string(3000, 'x')}; }));
       if (half == "second") std::filesystem::copy(running / "checked", directory / "checked");
     }
   }

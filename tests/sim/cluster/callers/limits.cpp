@@ -42,7 +42,7 @@ Harm counted(const Harms& harms, const Limits& limits) {
 }
 
 /// Returns an empty text if the limit holds.
-std::string complaint(const std::vector<ComparedTrial>& trials, const std::string& what, double Harm::*part,
+std::string complaint(const std::vector<ComparedTrial>& trials, const std::string& what, double Harm::* part,
                       double factor, double allowed_s = 0) {
   const auto excess = [&](const ComparedTrial& trial) {
     return trial.now.*part - trial.release.*part * factor - (factor > 1 ? 1 : 0);

@@ -28,8 +28,7 @@ struct Scene {
   Reply send(std::size_t node, const Call& call) {
     std::optional<Reply> reply;
     client.move_to(node);
-    client.send(
-        call, [&](const Reply& got) { reply = got; }, 3s);
+    client.send(call, [&](const Reply& got) { reply = got; }, 3s);
     while (!reply) run_for(20ms);
     return *reply;
   }

@@ -35,8 +35,7 @@ struct Searched : Fixture {
     return json_of(answer);
   }
   /// The ids or names on all pages. Calls `between` after each page.
-  RowNames walk(
-      const std::string& target, const std::function<void()>& between = [] {}) {
+  RowNames walk(const std::string& target, const std::function<void()>& between = [] {}) {
     RowNames names;
     for (Json next = ""; !next.is_null(); between()) {
       const Json one = page(target + "&after=" + next.get<std::string>());

@@ -80,22 +80,19 @@ using NamedWrite = Command (*)(const Key& key, const std::string& name);
 
 std::vector<NamedWrite> writes_with_new_names() {
   using Name = const std::string&;
-  return {[](const Key& key, Name name) -> Command {
-            return UndoMetadata{key, {name, name + "a", name + "b", name + "c"}};
-          },
-          [](const Key& key, Name name) -> Command {
-            return PatchMetadata{key, {{name, std::string(200, 'x')}}, true};
-          },
-          [](const Key& key, Name name) -> Command {
-            return PatchMetadata{key, {{name, std::nullopt}}};
-          },
-          [](const Key& key, Name name) -> Command { return ClearOverride{.key = key, .reason = name}; },
-          [](const Key& key, Name name) -> Command {
-            return ClearOverride{.key = key, .owner = name + std::string(60, 'x')};
-          },
-          [](const Key& key, Name name) -> Command {
-            return SetOverride{.key = key, .reason = std::string(500, 'x'), .owner = name};
-          }};
+  return {
+      [](const Key& key, Name name) -> Command {
+        return UndoMetadata{key, {name, name + "a", name + "b", name + "c"}};
+      },
+      [](const Key& key, Name name) -> Command { return PatchMetadata{key, {{name, std::string(200, 'x')}}, true}; },
+      [](const Key& key, Name name) -> Command { return PatchMetadata{key, {{name, std::nullopt}}}; },
+      [](const Key& key, Name name) -> Command { return ClearOverride{.key = key, .reason = name}; },
+      [](const Key& key, Name name) -> Command {
+        return ClearOverride{.key = key, .owner = name + std::string(60, 'x')};
+      },
+      [](const Key& key, Name name) -> Command {
+        return SetOverride{.key = key, .reason = std::string(500, 'x'), .owner = name};
+      }};
 }
 
 }  // namespace
