@@ -17,6 +17,7 @@ import new_files
 import run
 import tools
 
+COMPILER = shutil.which("g++")  # a whole path, as CMake writes it. With it, clang-tidy chooses the standard library
 # Each sample has one fault for the linter in line 1, and one for the type checker in line 2.
 PYTHON = 'import os\nCOUNT: int = "one"\n'
 JAVASCRIPT = "debugger;\n/** @type {number} */ export const count = 'one';\n"
@@ -64,7 +65,7 @@ def lint(new, old=None, moved=None, in_one_batch=False, is_full=False):
             write(root, {"out/Unity/all.cxx": "".join(f'#include "{root / path}"\n' for path in sources)})
             sources = ["out/Unity/all.cxx"]
         commands = [{"directory": str(root / "out"), "file": str(root / path),
-                     "command": f"g++ -std=c++23 -Werror -Wno-maybe-uninitialized -I{root} -c {root / path}"}
+                     "command": f"{COMPILER} -std=c++23 -Werror -Wno-maybe-uninitialized -I{root} -c {root / path}"}
                     for path in sources]
         write(root, {
             **new, **moved,
@@ -210,7 +211,7 @@ class KeptResults(unittest.TestCase):
 
     def configure(self, options):
         commands = [{"directory": str(self.root / "out"), "file": str(self.root / path),
-                     "command": f"g++ {options} -o {path}.o -c {self.root / path}"} for path in ("a.cpp", "b.cpp")]
+                     "command": f"{COMPILER} {options} -o {path}.o -c {self.root / path}"} for path in ("a.cpp", "b.cpp")]
         write(self.root, {"out/compile_commands.json": json.dumps(commands)})
 
     def read_and_found(self):
