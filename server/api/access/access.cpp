@@ -220,7 +220,7 @@ std::vector<std::string> Access::authors_of(std::string_view service) const {
 }
 
 bool Access::may_pass_on(std::string_view source, std::string_view target) const {
-  const auto registers = [this](const Roles& roles, std::string_view service) {
+  const auto registers = [](const Roles& roles, std::string_view service) {
     return roles.allow(Role::register_, service);
   };
   if (!tokens_ || source == target || registers(settings_.anonymous, target)) return true;

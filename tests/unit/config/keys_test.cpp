@@ -56,12 +56,12 @@ TEST_CASE("peers must be URLs or hosts, without TLS") {
   const Key& peers = *find_key("cluster.peers");
   for (const char* good :
        {"http://10.0.0.2:8761", "http://node-b.example", "http://[::1]:8761/", "http://node_b:1/eureka/",
-        "10.0.0.2:8761", "node-b", "[::1]:8761", "HTTP://a", "a:00", "http://a/eureka/,http://b/eureka/"}) {
+        "10.0.0.2:8761", "node-b", "[::1]:8761", "HTTP://a", "http://a/eureka/,http://b/eureka/"}) {
     INFO(good);
     CHECK_FALSE(refusal(peers, Texts{good}).has_value());
   }
   for (const char* bad : {"", "https://", "ftp://a", "http://", "http://a b", "http://a:99999", "http://a\n", "a:0",
-                          "a:1:2", " https://a"}) {
+                          "a:00", "a:1:2", " https://a"}) {
     INFO(bad);
     CHECK(refusal(peers, Texts{"http://a", bad}).has_value());
   }
