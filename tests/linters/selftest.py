@@ -211,7 +211,8 @@ class KeptResults(unittest.TestCase):
 
     def configure(self, options):
         commands = [{"directory": str(self.root / "out"), "file": str(self.root / path),
-                     "command": f"{COMPILER} {options} -o {path}.o -c {self.root / path}"} for path in ("a.cpp", "b.cpp")]
+                     "command": f"{COMPILER} {options} -o {path}.o -c {self.root / path}"}
+                    for path in ("a.cpp", "b.cpp")]
         write(self.root, {"out/compile_commands.json": json.dumps(commands)})
 
     def read_and_found(self):
