@@ -19,6 +19,8 @@ class FrameworkTest(AgentTest):
         """The program `provider` has the service. Dubbo's port for operators is fixed, so it is switched off."""
         port = next_port()
         own = {"dubbo.protocol.name": "dubbo", "dubbo.protocol.port": port} if name == "provider" else {}
+        # Otherwise Dubbo 3.3.6 looks for JSON libraries that are missing, which is an error with Java 25.
+        own["dubbo.json-framework.prefer"] = "fastjson2"
         agent = self.launch("dubbo", properties={"dubbo.application.name": name, **own, **settings,
                                                  "dubbo.application.qos-enable": "false"}, **options)
         agent.port = port

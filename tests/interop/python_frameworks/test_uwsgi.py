@@ -49,8 +49,8 @@ class UwsgiCase(unittest.TestCase):
         environment = {"MUSTER_NODES": f"http://localhost:{self.node.port}", "PORT": str(self.port),
                        "PYTHONPATH": f"{ROOT / 'client/python'}:{Path(__file__).parent}",
                        "PYTHONDONTWRITEBYTECODE": "1", "PATH": os.defpath}
-        command = [os.environ["UWSGI"], "--http-socket", f"fd://{self.listener.fileno()}", "--die-on-term", "--need-app",
-                   "--hook-accepting", "print:worker accepts", "--module", "uwsgi_shop", *options]
+        command = [os.environ["UWSGI"], "--http-socket", f"fd://{self.listener.fileno()}", "--die-on-term",
+                   "--need-app", "--hook-accepting", "print:worker accepts", "--module", "uwsgi_shop", *options]
         (self.folder / "settings.json").write_text(json.dumps(self.settings))
         with self.log.open("w") as log:
             server = subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=log, stderr=log,
@@ -128,7 +128,8 @@ class WorkersTest(UwsgiCase):
         self.assertEqual(self.node.get(INSTANCE).status, 404)  # a master would run no exit functions
 
     def test_workers_with_threads_and_with_the_hooks_of_python(self):
-        self.check_that_workers_keep_everything(self.start(*WITH_MASTER, "--threads", "2", "--py-call-uwsgi-fork-hooks"))
+        server = self.start(*WITH_MASTER, "--threads", "2", "--py-call-uwsgi-fork-hooks")
+        self.check_that_workers_keep_everything(server)
 
     def test_the_defaults_of_uwsgi_serve_and_end(self):
         server = self.start("--master", "--processes", "2")
