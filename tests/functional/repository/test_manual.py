@@ -151,7 +151,8 @@ class Links(unittest.TestCase):
     def test_upgrading_leads_to_each_break_of_the_newest_version(self):
         newest = read("CHANGELOG.md").split("\n## ")[1]
         linked = re.findall(r"CHANGELOG\.md#([\w-]+)", read("docs/upgrading.md"))
-        self.assertEqual({anchor_of(heading) for heading in re.findall(r"^#### (.*)", newest, re.MULTILINE)}, set(linked))
+        breaks = re.findall(r"^#### (.*)", newest, re.MULTILINE)
+        self.assertEqual({anchor_of(heading) for heading in breaks}, set(linked))
 
     def test_a_missing_file_and_a_missing_anchor_are_found(self):
         page = Path(self.enterContext(tempfile.TemporaryDirectory()), "page.md")
@@ -174,7 +175,7 @@ class Links(unittest.TestCase):
     def test_the_table_has_exactly_the_old_addresses_that_the_source_code_names(self):
         sources = [name for name in project.files() if not name.startswith("tests/") and name != MOVED]
         named = {page.decode() for name in sources
-                 for page in re.findall(rb"(?<![\w/])(?:docs|client)/[\w/-]+\.md", (ROOT / name).read_bytes())}
+                 for page in re.findall(rb"(?<![\w/:])(?:docs|client)/[\w/-]+\.md", (ROOT / name).read_bytes())}
         self.assertIn("docs/clients/overview.md", named)
         self.assertEqual({page for page in named if not (ROOT / page).exists()} | stubs(), old_addresses())
 

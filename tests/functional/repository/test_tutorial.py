@@ -34,7 +34,7 @@ def steps(page: str) -> list[tuple[str, str]]:
 def comparable(output: str) -> list[str]:
     timeless = re.sub(r"\d{4}-[\d-]+T[\d:.]+Z|\b\d+s ago", "TIME", output)
     anonymous = re.sub("|".join(PORTS[port] for port in NODE_PORTS), "NODE", timeless)
-    of_any_version = re.sub(r"(:\w+ +ready +)\d+\.\d+\.\d+", r"\1VERSION", anonymous)
+    of_any_version = re.sub(r"( ready +)\d+\.\d+\.\d+", r"\1VERSION", anonymous)
     return [" ".join(line.split()) for line in of_any_version.strip().splitlines()]
 
 
