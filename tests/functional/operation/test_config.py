@@ -116,14 +116,12 @@ class Mistakes(unittest.TestCase):
                 self.assertEqual(code, 0, output)
                 self.assertRegex(output, f"insecure = {meant} .*--insecure")
 
-    def test_a_password_with_a_blank_is_hidden_in_a_peer_that_is_never_dialed(self):
-        peer = ["--peer", "http://127.0.0.1:1/eureka/,http://u:SEC RET@127.0.0.1:2/eureka/"]
-        with musterd.Daemon(*peer) as daemon:
-            shown = [run("--check-config", "--listen", "127.0.0.1:0", *peer)[1], daemon.get("/v1/node").text,
-                     daemon.get("/v1/peers").text]
-            for text in shown:
-                self.assertIn("***@127.0.0.1:2", text)
-            self.assertNotRegex(str([shown, daemon.get("/readyz").text, daemon.lines]), "u:SEC|RET@")
+    def test_a_password_with_a_blank_is_hidden_in_a_refused_list_of_peers(self):
+        peers = "http://127.0.0.1:1/eureka/,http://u:SEC RET@127.0.0.1:2/eureka/"
+        code, output = run("--check-config", "--listen", "127.0.0.1:0", "--peer", peers)
+        self.assertGreater(code, 0, output)
+        self.assertIn("***@127.0.0.1:2", output)
+        self.assertNotRegex(output, "u:SEC|RET@")
 
     def test_a_flag_is_not_taken_for_a_missing_value(self):
         self.refused(["--data-dir: its value is missing"], "--check-config", "--data-dir", "--insecure")
