@@ -8,9 +8,9 @@ using namespace std::string_literals;
 
 TEST_CASE("marks, line ends and UTF-16 make no difference to a file's text") {
   const std::string mark = "\xef\xbb\xbf", clean = "é\n😀\n";
-  const std::string bytes =
-      GENERATE_COPY(clean, mark + clean, mark + mark + clean, mark + "é\r\n" + mark + "😀\r\n", "é\r😀\r"s,
-                    "\xff\xfe\xe9\0\r\0\n\0\x3d\xd8\0\xde\n\0"s, "\xfe\xff\0\xe9\0\n\xfe\xff\xd8\x3d\xde\0\0\n"s);
+  const std::string bytes = GENERATE_COPY(
+      as<std::string>{}, clean, mark + clean, mark + mark + clean, mark + "é\r\n" + mark + "😀\r\n", "é\r😀\r"s,
+      "\xff\xfe\xe9\0\r\0\n\0\x3d\xd8\0\xde\n\0"s, "\xfe\xff\0\xe9\0\n\xfe\xff\xd8\x3d\xde\0\0\n"s);
   CHECK(text_of_file(bytes).value() == clean);
 }
 
