@@ -20,8 +20,7 @@ std::vector<std::string> read_tags(std::string_view text) {
   while (!text.empty()) {
     const std::string_view tag = text.substr(0, text.find(','));
     text.remove_prefix(std::min(tag.size() + 1, text.size()));
-    if (const std::size_t first = tag.find_first_not_of(' '); first != std::string_view::npos)
-      out.emplace_back(tag.substr(first, tag.find_last_not_of(' ') + 1 - first));
+    if (const std::string_view name = trimmed(tag, " "); !name.empty()) out.emplace_back(name);
   }
   return out;
 }

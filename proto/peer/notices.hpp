@@ -11,7 +11,6 @@
 // message has the whole state of its sender.
 namespace muster::peer {
 
-/// A node that does not announce this must not get the message.
 inline constexpr std::size_t faults_max = 64;
 inline constexpr std::size_t retirements_max = 1000;
 inline constexpr std::size_t empty_services_max = 1000;

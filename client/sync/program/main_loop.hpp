@@ -44,8 +44,8 @@ class MainLoop {
   void compare_next(BySide<std::vector<Task>>& tasks, Time now);
   Outcome write(Side side, std::vector<Task>& tasks);
   /// Adopts some of the copies that were there when both sides had first been read. They may be of a process that has
-  /// ended, and would vanish with its session. It rests while a side cannot be read: an owner of version 0.2.0 never
-  /// answers, and may be the only process that works. Begins again when a process has abandoned copies, and then needs
+  /// ended, and would vanish with its session. It rests while a side cannot be read: their owner may still run,
+  /// and may be the only process that works. Begins again when a process has abandoned copies, and then needs
   /// only the other registry.
   void adopt_copies(Time now);
   bool adopts_abandoned() const { return for_abandoned_ && adoption_ && adoption_->next_time() != Time::max(); }

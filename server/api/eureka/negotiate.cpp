@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "proto/model/ascii.hpp"
+#include "proto/model/utf8.hpp"
 #include "server/api/http/content.hpp"
 
 namespace muster::api::eureka {
@@ -64,15 +65,7 @@ Format sniff_format(std::string_view body) {
 std::string latin1_to_utf8(std::string_view text) {
   std::string out;
   out.reserve(text.size() + text.size() / 8);
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (byte < 0x80) {
-      out.push_back(c);
-    } else {
-      out.push_back(static_cast<char>(0xc0 | (byte >> 6)));
-      out.push_back(static_cast<char>(0x80 | (byte & 0x3f)));
-    }
-  }
+  for (const char c : text) model::append_utf8(out, static_cast<unsigned char>(c));
   return out;
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "proto/model/percent.hpp"
 #include "server/api/http/content.hpp"
 #include "server/api/http/uri.hpp"
 #include "server/core/values/record.hpp"
@@ -30,7 +31,7 @@ std::string marked_keys_text(const MarkedKeys& keys) {
   std::string out;
   for (const std::string& key : keys) {
     if (!out.empty()) out.push_back(',');
-    for (const char c : key) out += c == ',' ? "%2C" : c == '%' ? "%25" : c == ' ' ? "%20" : std::string(1, c);
+    out += model::percent_encode(key, [](char c) { return c != ',' && c != '%' && c != ' '; });
   }
   return out;
 }

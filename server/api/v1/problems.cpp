@@ -22,7 +22,8 @@ Problem check_problem(const core::Outcome& outcome) {
     case core::CheckRefusal::unknown_name:
       return field_problem({"host_name", "is refused: " + detail}, "body");
     case core::CheckRefusal::earlier_release:
-      return make(409, "earlier-release", "A node runs a release without checks", "It is refused: " + detail + ".");
+      return make(409, "earlier-release", "The node does not know this kind of check",
+                  "It is refused: " + detail + ".");
     case core::CheckRefusal::not_saved:
       break;
   }

@@ -11,7 +11,7 @@
 #include "proto/model/hex.hpp"
 
 // A cursor is `1.KNOWN.CHECK`. KNOWN has `NODE-BOOT-CLOCK_` for each origin. All numbers are hexadecimal.
-// With Position::knows_more, KNOWN begins with `m`. Earlier releases take that for damage, and also send whole lists.
+// With Position::knows_more, KNOWN begins with `m`.
 namespace muster::api::v1 {
 namespace {
 

@@ -116,8 +116,7 @@ void AntiEntropy::receive(const model::Origin& peer, const peer::LeafDigests& me
   const ContentTree& tree = store_->tree();
   for (const auto& [hash, digest] : theirs) {
     const auto& slots = tree.leaf(ContentTree::leaf_of(hash));
-    if (std::any_of(slots.begin(), slots.end(), [hash = hash](const Slot* slot) { return slot->key_hash == hash; }))
-      continue;
+    if (std::any_of(slots.begin(), slots.end(), [hash](const Slot* slot) { return slot->key_hash == hash; })) continue;
     ++run_->found.differing;
     run_->repair.wanted.push_back(hash);
     if (run_->repair.wanted.size() >= wanted_per_repair) flush();

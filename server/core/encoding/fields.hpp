@@ -70,8 +70,7 @@ inline constexpr Field<WallMs> appeared{"appeared"}, heard{"heard"};
 inline constexpr Field<Failure> failure{"failure"};
 /// The instance was hidden because the check with this hash got no response, and it has not passed since.
 inline constexpr Field<std::uint64_t> silent_check{"silent"};
-/// 0.4.0 may hide a live instance while this has a value. The name `companions` of that release is taken too.
-inline constexpr Field<std::uint64_t> old_successors{"successors"};
+// Stored records may have the names `successors` and `companions`. Do not use them again.
 /// What only the home node can know, so that an operator may ask any node.
 inline constexpr Field<ProbeObstacle> probe_obstacle{"not_probed"};
 

@@ -27,7 +27,7 @@ inline bool has_caller(const Override& override_) {
   return !override_.by.empty();
 }
 
-/// The escape is U+2060 WORD JOINER. It has no width, so nodes of earlier releases seem to show the same text.
+/// The escape is U+2060 WORD JOINER. It has no width.
 inline constexpr std::string_view text_escape = "\xe2\x81\xa0";
 /// These return a caller's text for storing, so that it is not taken for one of this folder.
 std::string escaped_reason(std::string_view text, bool has_owner = false);

@@ -1,7 +1,6 @@
 #include "server/core/health/successors.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <cstddef>
 #include <iterator>
 #include <set>
@@ -45,8 +44,6 @@ void Successors::examine(const std::vector<Slot*>& at_one_port) {
   WallMs newest_ms = 0;
   for (Slot* slot : at_one_port) {
     if (at_one_port.size() > 1) write_own_address(*slot);
-    if (is_checked(slot->entry->record) && field::old_successors.in(slot->entry->record).value)
-      records_.set_field(*slot, field::old_successors);
     if (has_own_address(slot->entry->record)) newest_ms = std::max(newest_ms, appeared_ms(slot->entry->record));
   }
   for (const Slot* slot : at_one_port) {

@@ -24,7 +24,7 @@ bool has_same_definition(model::Check a, const model::Check& b) {
   return a == b;
 }
 
-/// A node of 0.3.0 drops the options when it writes a state. The log still has them.
+/// 0.3.0 has stored states without the options. The log still has them.
 bool lacks_only_options(const model::Check& known, model::Check logged) {
   logged.options = {};
   return has_same_definition(known, logged);

@@ -6,7 +6,7 @@
 
 // The checks of an instance, their results and its reported status. For each of these parts, the last write counts.
 //
-// They are all stored in the registration, where nodes of all releases read them. Suppose that a caller adds one check
+// They are all stored in the registration. Suppose that a caller adds one check
 // at node A, and reports the result of another at node B. Only one of the two registrations survives the merge. So each
 // part is also logged, and a node that finds one missing from the registration writes it there again.
 //

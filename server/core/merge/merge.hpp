@@ -2,7 +2,7 @@
 
 #include "server/core/base/record.hpp"
 
-// The merge of two copies of a record, part by part. Nodes of all releases compare its results, so it never changes.
+// The merge of two copies of a record, part by part. Nodes of two releases compare its results, so it never changes.
 // Where its result is not what the callers meant, a node adds a write: first in Draft::merge_with_drains(), then in
 // corrected(), and soon afterwards through an api::Corrector.
 namespace muster::core {

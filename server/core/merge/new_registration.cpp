@@ -9,7 +9,7 @@
 namespace muster::core {
 
 void settle_status_override(Draft& record, const Record& before, const Register& command, const std::string& by) {
-  // The node that ended the instance may not have known this override, or may run an earlier release.
+  // The node that ended the instance may not have known this override.
   if (record.override_ && !is_live(before) && has_status_override(record)) record.end_override(record.next_version());
   // A Eureka server repeats the drain that it was told of. That must not outlast the drain.
   if (command.override_ && !override_value(record) && (command.override_ == Status::up || !has_owned_drains(before)))

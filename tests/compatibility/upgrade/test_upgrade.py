@@ -42,7 +42,7 @@ class Upgrade(unittest.TestCase):
     def check_quiet(self, nodes):
         """Without writes, for longer than a lease: the nodes compare no more than usual, and repair nothing."""
         def counts():
-            return [(node.metric("muster_comparisons_total"), node.metric("muster_(?:mended|repaired)_records_total"))
+            return [(node.metric("muster_comparisons_total"), node.metric("muster_repaired_records_total"))
                     for node in nodes]
         began, before = time.monotonic(), counts()
         time.sleep(QUIET_S)
@@ -57,9 +57,9 @@ class Upgrade(unittest.TestCase):
         for home, node in enumerate(nodes):
             fleet.register_edges(home, f"{step}n{home}")
             # These become late and expire, which other kinds of messages report.
-            for service, name in node.program.accepted & {edge_names.WIDER_SERVICES[0], edge_names.NOT_FOR_XML[0]}:
-                fleet.send(home, "PUT", native_path(service, f"{name}-{step}-{home}-expires"),
-                           {"lease": {"interval_s": 1, "duration_s": 3}})
+            service, name = edge_names.WIDER_SERVICES[0]
+            fleet.send(home, "PUT", native_path(service, f"{name}-{step}-{home}-expires"),
+                       {"lease": {"interval_s": 1, "duration_s": 3}})
             fleet.register_ordinary(home)
         with fleet.writing:
             fleet.settle()

@@ -183,8 +183,7 @@ void Preservations::poll(SimNode& node, const Poll& poll) {
     ++preserved;
     const Belief* belief = ledger_->find(key);
     const bool covered =
-        belief != nullptr &&
-        std::any_of(shown.begin(), shown.end(), [&, &key = key](const core::Preservation& preservation) {
+        belief != nullptr && std::any_of(shown.begin(), shown.end(), [&](const core::Preservation& preservation) {
           return in_scope(key, *belief, preservation.kind, preservation.name);
         });
     if (!covered) violated(node, name, to_string(key) + " is preserved but in no preserved scope");

@@ -1,10 +1,10 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
+#include <map>
 #include <string>
 
-#include "server/core/node.hpp"
+#include "server/core/cluster/send_away.hpp"
 
 namespace muster::sim::callers {
 
@@ -12,11 +12,6 @@ namespace muster::sim::callers {
 /// has its own.
 class Door {
  public:
-  Door();
-  ~Door();
-  Door(const Door&) = delete;
-  Door& operator=(const Door&) = delete;
-
   /// `silent` is the number of peers that are not reachable, and whose ports do not refuse connections.
   void set(bool isolated, std::size_t peers, std::size_t silent);
 
@@ -27,8 +22,14 @@ class Door {
   bool closes(const std::string& address, std::uint64_t connection, core::Monotonic now);
 
  private:
-  struct State;
-  std::unique_ptr<State> state_;
+  struct Kept {
+    core::SendAway::Stay stay;
+    core::Monotonic opened{0};
+  };
+
+  core::SendAway rule_;
+  std::map<std::uint64_t, core::SendAway::Reader> readers_;
+  std::map<std::uint64_t, Kept> kept_;
 };
 
 }  // namespace muster::sim::callers

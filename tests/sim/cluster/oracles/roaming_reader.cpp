@@ -77,10 +77,9 @@ void RoamingReader::apply(const core::Update& update) {
       apply(*entry, /*listed=*/true);
     });
   for (auto& [key, known] : copy_) {
-    const bool replaced = update.complete || std::any_of(update.lists.begin(), update.lists.end(),
-                                                         [&, &key = key](const core::ServiceViewPtr& view) {
-                                                           return view->name == key.service;
-                                                         });
+    const bool replaced =
+        update.complete || std::any_of(update.lists.begin(), update.lists.end(),
+                                       [&](const core::ServiceViewPtr& view) { return view->name == key.service; });
     if (!replaced || listed.contains(key)) continue;
     known.listed = false;
     // The node has said that its list may be old. It replaces the reader's copies, also those that it lacks.
