@@ -94,7 +94,8 @@ class Contents(unittest.TestCase):
             self.assertEqual(hardening.missing_in_layout(self.top / "bin" / program), [], program)
 
     def test_no_program_or_library_looks_into_a_folder_of_the_build(self):
-        for file in (file for name in ("bin", "lib", "libexec") for file in (self.top / name).iterdir() if file.is_file()):
+        files = [file for name in ("bin", "lib", "libexec") for file in (self.top / name).iterdir() if file.is_file()]
+        for file in files:
             for folders in re.findall(r"\(R(?:UN)?PATH\).*\[(.*)\]", hardening.read_elf(file, "--dynamic")):
                 self.assertRegex(folders, r"^\$ORIGIN[^:]*(:/usr/lib/muster[^:]*)?$", file)
 

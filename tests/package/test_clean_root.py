@@ -29,8 +29,9 @@ from thin_clients import languages
 RELEASE = platform.freedesktop_os_release()["VERSION_CODENAME"]
 SYSTEM = ROOT / "build/archive" / RELEASE
 INSTALL_SECONDS = 1200
-EUREKA_XML = ("<instance><app>SHOP</app><instanceId>x</instanceId><hostName>localhost</hostName><ipAddr>127.0.0.1</ipAddr>"
-              "<status>UP</status><dataCenterInfo><name>MyOwn</name></dataCenterInfo></instance>")
+EUREKA_XML = ("<instance><app>SHOP</app><instanceId>x</instanceId><hostName>localhost</hostName>"
+              "<ipAddr>127.0.0.1</ipAddr><status>UP</status><dataCenterInfo><name>MyOwn</name></dataCenterInfo>"
+              "</instance>")
 
 
 def setUpModule():
@@ -75,9 +76,9 @@ class InCleanRoot(unittest.TestCase):
 
     def assert_names_no_folder_of_the_build(self, *paths):
         for path in paths:
-            folders = re.findall(r"\(R(?:UN)?PATH\).*\[(.*)\]", hardening.read_elf(f"{self.root.path}{path}", "--dynamic"))
-            for folder in ":".join(folders).split(":") if folders else ():
-                self.assertRegex(folder, r"^(\$ORIGIN/\.\.|/usr)/lib/muster(d|-sync)$", path)
+            dynamic = hardening.read_elf(f"{self.root.path}{path}", "--dynamic")
+            for folders in re.findall(r"\(R(?:UN)?PATH\).*\[(.*)\]", dynamic):
+                self.assertRegex(folders, r"^\$ORIGIN/\.\./lib/(musterd|muster-sync):/usr/lib/\1$", path)
 
 
 def apt_install(*packages_and_files):
@@ -94,9 +95,10 @@ class Daemon(InCleanRoot):
         self.assertEqual(reply.status, 204, reply.text)
         self.assertIn("\nmuster_registrations_total 2\n", node.get("/metrics").text)  # prometheus-cpp
         node.wait_for_log("listening")  # spdlog
-        loaded = set(re.findall(r"/.*libstdc\+\+.*", Path(f"/proc/{node.process.pid}/maps").read_text(encoding="utf-8")))
+        mapped = Path(f"/proc/{node.process.pid}/maps").read_text(encoding="utf-8")
+        loaded = set(re.findall(r"/.*libstdc\+\+.*", mapped))
         self.assertEqual(loaded, {f"{self.root.path}/usr/lib/musterd/libstdc++.so.6"})
-        self.assertRegex(self.output_of(f"MUSTER_NODES=http://127.0.0.1:{node.port} muster services"), r"shop +2")
+        self.assertRegex(self.output_of(f"MUSTER_NODES=http://127.0.0.1:{node.port} muster services"), r"shop .* 2 up")
 
     def test_the_daemon_catches_what_a_library_of_debian_throws(self):
         self.root.write("/broken.toml", "\nlisten = [\n")
@@ -105,7 +107,8 @@ class Daemon(InCleanRoot):
         self.assertRegex(done.stdout, r"broken\.toml:\d")
 
     def test_the_programs_start_without_proc_as_in_an_installer(self):
-        printed = self.output_of("unshare --mount --propagation unchanged sh -ec 'umount /proc; musterd --version; muster --version'")
+        printed = self.output_of("unshare --mount --propagation unchanged "
+                                 "sh -ec 'umount /proc; musterd --version; muster --version'")
         self.assertEqual(printed.count(packages.field("Version").partition("-")[0]), 2, printed)
 
     def test_only_the_packages_own_programs_get_its_runtime(self):
@@ -135,13 +138,13 @@ class Client(InCleanRoot):
         shutil.copy(ROOT / "client/cpp/tests/c/c_test.c", self.root.path)
         self.output_of(f"gcc -o /c_test /c_test.c $(pkg-config --cflags --libs muster-c); /c_test {self.url}")
         self.output_of(f"LD_PRELOAD=$(echo /usr/lib/*/libstdc++.so.6) /c_test {self.url}")
-        library = self.output_of("echo /usr/lib/*/libmuster.so").strip()
+        library = self.output_of("realpath $(pkg-config --variable=libdir muster-c)/libmuster.so").strip()
         self.assertNotIn("libstdc++", self.output_of(f"ldd {library}"))
         self.assert_names_no_folder_of_the_build(library)
 
     def test_a_program_in_cpp_runs_there_if_it_is_linked_as_the_manual_says(self):
-        subprocess.run(["dpkg-deb", "--extract", packages.made("libmuster-dev", "deploy/package --client"), self.shared],
-                       check=True)
+        package = packages.made("libmuster-dev", "deploy/package --client")
+        subprocess.run(["dpkg-deb", "--extract", package, self.shared], check=True)
         source = languages.cpp_project()["shop.cpp"].replace("http://127.0.0.1:8761", self.url)
         (self.shared / "shop.cpp").write_text(source, encoding="utf-8")
         found_in = next(self.shared.rglob("muster.pc")).parent
@@ -158,7 +161,7 @@ class Image(InCleanRoot):
 
     def test_its_user_runs_a_healthy_node_and_the_other_programs(self):
         for name in ("muster-entrypoint", "muster-health"):
-            self.root.write(f"/usr/local/bin/{name}", (ROOT / "deploy/image" / name).read_text(encoding="utf-8")).chmod(0o755)
+            Path(shutil.copy(ROOT / "deploy/image" / name, self.root.path / "usr/local/bin")).chmod(0o755)
         node = self.node("/usr/bin/env", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "muster-entrypoint", user=10001)
         self.output_of(f"muster-health {node.process.pid}; muster-sync --version")
         musterd.eventually(archives.SECONDS, lambda: self.assertIn(
