@@ -71,14 +71,9 @@ bool SendAway::fails_read(Client client, Reader& reader, bool has_list, Monotoni
   Known* const known = active_ ? remember(client, now) : nullptr;
   if (!known) return note_read(reader), false;
   if (std::exchange(reader.has_read, true)) return fails_after(reader.stay, *known, now);
-  if (has_list) {
-    // Readers that open a connection for each request count as one.
-    const bool may_be_retry = known->retries > 0 && now - known->failed <= reconnect_time;
-    if (may_be_retry || fails_after(known->stay, *known, now)) return true;
-  } else if (known->retries > 0 && now - known->failed <= retry_time) {
-    --known->retries;
-    return true;
-  }
+  if (known->retries > 0 && now - known->failed <= retry_time) return --known->retries, true;
+  // Readers that open a connection for each request count as one.
+  if (has_list && fails_after(known->stay, *known, now)) return true;
   reader.stay = {.length = known->stay.length, .used = 1};
   return false;
 }

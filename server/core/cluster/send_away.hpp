@@ -18,8 +18,6 @@ namespace muster::core {
 /// serves one that comes back: for `first_stay` requests, and `stay_growth` times as long after each further return.
 /// It asks again at all because a balancer may have led the client back by chance.
 ///
-/// Some clients try the same node once more before the next one, on a new connection. That retry must fail too.
-///
 /// Apply a renewal before you fail it, and close the connection after a failure. Belongs to one loop.
 class SendAway {
  public:
@@ -31,10 +29,10 @@ class SendAway {
   static constexpr Monotonic client_memory{std::chrono::minutes(10)};
   static constexpr std::uint32_t first_stay = 4;
   static constexpr std::uint32_t stay_growth = 4;
-  /// A reader without a list has nothing to fall back on. Its read counts as a retry only this soon after a failure.
-  static constexpr Monotonic retry_time{std::chrono::seconds(2)};
-  /// A connection that opens within this time after another was closed may be of the same client. It is long enough
-  /// for a client on an overloaded host, and shorter than the usual 30 s between two reads.
+  /// Some clients try the same node once more before the next one. So one read within this time after a failure fails
+  /// too. A client that has tried another node in vain returns after its connect timeout, which is 5 s at Netflix.
+  static constexpr Monotonic retry_time{std::chrono::seconds(4)};
+  /// A connection that opens within this time after another was closed counts as the return of its client.
   static constexpr Monotonic reconnect_time{std::chrono::seconds(10)};
   static constexpr Monotonic roamer_wait_max{std::chrono::minutes(1)};
 
@@ -47,7 +45,7 @@ class SendAway {
 
   /// A hash of what tells a client from others.
   enum class Client : std::uint64_t {};
-  /// Pass its address, and the instance that it renews or the list that it reads.
+  /// Pass its address, and the instance that it renews, or its program and the list that it reads.
   static Client client(std::initializer_list<std::string_view> names);
 
   /// How long a client is left alone: in requests, or in seconds for closes_connection().
@@ -69,8 +67,7 @@ class SendAway {
   /// For a client that stays with a node until that fails. Its next renewal counts as the retry, however late it is.
   bool fails_renewal(Client client, Monotonic now);
   /// For a list that such a client reads again and again. `has_list` is true if the request shows that the client has
-  /// read before, as one for changes does. Nothing tells a retry from the read of another client at its address, so
-  /// all such reads on new connections fail for `reconnect_time`. Without a list, one read fails for each failure.
+  /// read before, as one for changes does. Without that, the first read of a connection fails only as a retry.
   bool fails_read(Client client, Reader& reader, bool has_list, Monotonic now);
   /// Call it in place of fails_read() while not active().
   void note_read(Reader& reader) const { reader = {true, isolated_ ? reader.stay : Stay{}}; }

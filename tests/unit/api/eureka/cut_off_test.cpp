@@ -40,6 +40,21 @@ TEST_CASE_METHOD(CutOffEurekaServer, "a cut-off node serves registrations, cance
   CHECK(renew() == 404);
 }
 
+TEST_CASE_METHOD(CutOffEurekaServer, "the read of another program at one address is not taken for a client's retry") {
+  const auto read_as = [this](const char* program) {
+    return get("/eureka/apps/delta", {{"User-Agent", program}}).status;
+  };
+  const char* const spring = "Apache-HttpClient/5.5 (Java/25)";
+  const char* const other = "Steeltoe/4.0";
+  CHECK(read_as(other) == 502);
+  CHECK(read_as(other) == 502);
+  CHECK(read_as(spring) == 502);
+  CHECK(read_as(other) == 200);
+  registry.advance(std::chrono::seconds(3));
+  CHECK(read_as(spring) == 502);
+  CHECK(read_as(spring) == 200);
+}
+
 TEST_CASE_METHOD(CutOffEurekaServer, "a cut-off node serves Java servers, scripts and health checks") {
   CHECK(renew({{"x-netflix-discovery-replication", "true"}}) == 200);
   CHECK(renew({{"User-Agent", "curl/8.5.0"}}) == 200);

@@ -64,7 +64,7 @@ TEST_CASE("clients are sent away only if the silent peers can be better off") {
 TEST_CASE_METHOD(CutOffNode, "a renewal and one retry fail, and each return earns a longer stay") {
   CHECK(renew(3, 10ms) == "xx.");
   CHECK(renew(4, 3s) == "...x");
-  CHECK(renew(18, 1min) == "x" + std::string(16, '.') + "x");  // a retry may come at any time
+  CHECK(renew(18, 30s) == "x" + std::string(16, '.') + "x");  // the retry may come at any time
   CHECK(rule.sent_away() == 3);
 }
 
@@ -93,24 +93,15 @@ TEST_CASE_METHOD(CutOffNode, "each reader at a shared address is sent away, and 
 
 TEST_CASE_METHOD(CutOffNode, "a read on a new connection fails only if the client has a list") {
   CHECK(repeat(6, 1s, [&] { return fails_on_new_connection(false); }) == "......");
-  CHECK(repeat(6, 30s, [&] { return fails_on_new_connection(true); }) == "x....x");
+  CHECK(repeat(7, 1s, [&] { return fails_on_new_connection(true); }) == "xx....x");
 }
 
-TEST_CASE_METHOD(CutOffNode, "a retry fails although it is slow, or another client at its address has come first") {
+TEST_CASE_METHOD(CutOffNode, "a slow retry fails, but a reader is served that has waited for another node") {
   SendAway::Reader reader;
   rule.note_read(reader);
   REQUIRE(rule.fails_read(client, reader, true, now));
-  CHECK(repeat(3, 3s, [&] { return fails_on_new_connection(true); }) == "xxx");
-  // These failures have not put off the end, so a client without another node is served again.
-  CHECK(repeat(2, 3s, [&] { return fails_on_new_connection(true); }) == "..");
-}
-
-TEST_CASE_METHOD(CutOffNode, "of the readers without a list, only one prompt retry fails") {
-  SendAway::Reader reader;
-  rule.note_read(reader);
-  REQUIRE(rule.fails_read(client, reader, false, now));
-  const bool is_prompt = GENERATE(true, false);
-  CHECK(repeat(2, is_prompt ? 100ms : 3s, [&] { return fails_on_new_connection(false); }) == (is_prompt ? "x." : ".."));
+  const bool has_waited = GENERATE(false, true);
+  CHECK(repeat(2, has_waited ? 5s : 3s, [&] { return fails_on_new_connection(true); }) == (has_waited ? ".." : "x."));
 }
 
 TEST_CASE_METHOD(CutOffNode, "a roamer that other nodes serve gets only what is new, and one response a minute") {
