@@ -36,7 +36,8 @@ const char* refuse_peer(std::string_view text) {
 /// Returns the parts of an http:// or https:// URL with a valid host and without a user.
 std::optional<model::UrlParts> http_url_in(std::string_view text) {
   const auto url = model::split_url(text);
-  if (!url || !url->is_http() || !std::holds_alternative<model::PeerAddress>(model::parse_peer_address(text)))
+  if (!url || !url->is_http() || !url->user_info.empty() ||
+      !std::holds_alternative<model::PeerAddress>(model::parse_peer_address(url->authority)))
     return {};
   return *url;
 }

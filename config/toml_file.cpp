@@ -95,9 +95,13 @@ std::optional<FileError> refuse_depth(std::string_view text) {
   return std::nullopt;
 }
 
-/// The library repeats a number that is too large, which may be a secret without its quotes.
-std::string without_number(std::string_view description) {
-  return std::string(description.contains("' is not representable") ? "a number has more than 64 bits" : description);
+/// The library repeats a value that it cannot read, which may be a secret without its quotes.
+std::string without_value(std::string_view description) {
+  if (description.contains("' is not representable") || description.contains("' could not be interpreted"))
+    return "a number has more than 64 bits";
+  const bool repeats_word = description.contains("parsing boolean") || description.contains("expected 'inf'") ||
+                            description.contains("expected 'nan'");
+  return std::string(repeats_word ? description.substr(0, description.find(", saw '")) : description);
 }
 
 }  // namespace
@@ -108,7 +112,7 @@ std::variant<std::vector<FileEntry>, FileError> read_toml(std::string_view text)
   try {
     collect(toml::parse(text), "", 0, entries);
   } catch (const toml::parse_error& error) {  // Debian's build of the library throws exceptions
-    return FileError{without_number(error.description()), error.source().begin.line};
+    return FileError{without_value(error.description()), error.source().begin.line};
   }
   std::stable_sort(entries.begin(), entries.end(),
                    [](const FileEntry& a, const FileEntry& b) { return a.line < b.line; });

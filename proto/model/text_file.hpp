@@ -50,7 +50,7 @@ inline std::expected<std::string, std::string> text_of_file(std::string_view byt
   }
   text = with_plain_lines(text);
   if (text.find('\0') < 2)
-    return std::unexpected("is in UTF-16 without a byte order mark, or UTF-32; save it as UTF-8");
+    return std::unexpected("is damaged, or in UTF-32, or in UTF-16 without a byte order mark; save it as UTF-8");
   return text;
 }
 

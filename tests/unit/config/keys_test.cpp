@@ -80,6 +80,7 @@ TEST_CASE("trusted proxies are addresses or networks") {
 TEST_CASE("public URLs have a scheme and a host") {
   const Key& urls = *find_key("http.public_urls");
   CHECK_FALSE(refusal(urls, Texts{"https://registry.example.com", "HTTP://a:80/eureka/", "https://[::1]"}).has_value());
+  CHECK_FALSE(refusal(urls, Texts{"https://a/proxy/http://b"}).has_value());
   for (const char* bad :
        {"", "registry.example.com", "ftp://a", "https://", "https:///a", "https://a b", "null", "*"}) {
     INFO(bad);

@@ -207,6 +207,8 @@ TEST_CASE("the error for a bad file names the line, the key and the allowed valu
       {"listen = \"\xff\"", "is not TOML"},
       {"a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a.a = 1", "has more than 16 dots"},
       {"[lease]\nduration_s = 99999999999999999999", "is not TOML: a number has more than 64 bits\n"},
+      {"[cluster]\nsecret = 1234567890123456e7890", "is not TOML: a number has more than 64 bits\n"},
+      {"[cluster]\nsecret = trustno1trustno1", "expected 'true'\n"},
   };
   for (const Row& row : rows) {
     INFO(row.text);

@@ -20,6 +20,7 @@ TEST_CASE("an empty file, and a comment in another encoding, stay as they are") 
 
 TEST_CASE("a file that cannot be decoded is refused with the cause") {
   for (const std::string& bytes : {"x\0y\0"s, "\0x\0y"s, "\xff\xfe\0\0x\0\0\0"s, "\0\0\xfe\xff\0\0\0x"s})
-    CHECK(text_of_file(bytes).error_or("") == "is in UTF-16 without a byte order mark, or UTF-32; save it as UTF-8");
+    CHECK(text_of_file(bytes).error_or("") ==
+          "is damaged, or in UTF-32, or in UTF-16 without a byte order mark; save it as UTF-8");
   CHECK(text_of_file("\xff\xfex\0y"s).error_or("") == "begins in UTF-16, but does not end so; save it as UTF-8");
 }
