@@ -30,6 +30,7 @@ PROBES = ("server/net/checks/",)
 REPLICATION = ("server/app/cluster/", "server/app/registry/", "server/net/peers/", "proto/peer/")
 STARTER = ("client/spring/", "tests/interop/spring/")
 SPRING_BALANCER = ("client/spring/balancer/", "client/spring/pom.xml", "tests/interop/spring_balancer/")
+INTEROP_PACKAGES = "tests/interop/requirements.txt"  # pytest, PyYAML and ZooKeeper's client
 SYNC = ("client/sync/", "tests/interop/sync/")
 MANUAL = ("README.md", "docs/*.md", "docs/*/*.md")
 FUNCTIONAL = ("tests/functional/", "tests/compatibility/", "tests/interop/transcripts/", "tests/interop/intended.json",
@@ -75,7 +76,7 @@ def suite(name: str, words: str, *needs: Part, subject: tuple[str, ...] = (), re
 def interop(name: str, subject: tuple[str, ...], *needs: Part, reads: tuple[str, ...] = (),
             pace: Pace = Pace.WAITS, stage: Stage = Stage.RUN) -> Part:
     return test(name, f"interop {name}", cli, *needs, subject=subject, pace=pace, stage=stage,
-                reads=("tests/interop/run", "tests/interop/*/needs.sh", "tests/interop/requirements.txt", *reads))
+                reads=("tests/interop/run", "tests/interop/*/needs.sh", INTEROP_PACKAGES, *reads))
 
 
 # ------------------------------------------------------------------------------------------------------------ builds
@@ -170,7 +171,7 @@ REAL_PROGRAMS = [
     interop("java", (*NATIVE, "tests/functional/repository/test_readme.py", "docs/clients/*.md",
                      "client/PLAIN-HTTP.md"), reads=MANUAL),
     interop("own-tests", (*NATIVE, "tests/interop/own_tests/", "docs/guides/testing-your-application.md",
-                          "deploy/image/", "tests/functional/repository/test_tutorial.py")),
+                          "deploy/image/", "tests/functional/repository/test_tutorial.py", INTEROP_PACKAGES)),
     interop("alert-routes", ("tests/interop/alert_routes.py", "docs/guides/monitoring.md",
                              "deploy/monitoring/alerts.yml", "tests/functional/repository/test_tutorial.py")),
     interop("install", (*LIBRARIES, "tests/interop/install", "docs/clients/*.md"), *release, reads=("LICENSE",),
@@ -196,7 +197,8 @@ REAL_PROGRAMS = [
     interop("consul-import", (*SYNC, "tests/interop/consul/"), sync),
     interop("sync-quick", (*SYNC, *NATIVE_API, "tests/compatibility/sync/"), sync, reads=RECORDINGS),
     interop("sync-regions", (*SYNC, *NATIVE_API), sync),
-    *(interop(f"sync-{name}", SYNC, sync) for name in ("etcd", "zookeeper")),
+    interop("sync-etcd", SYNC, sync),
+    interop("sync-zookeeper", (*SYNC, INTEROP_PACKAGES), sync),
     interop("sync-frameworks", SYNC, sync, reads=("tests/interop/nacos/",)),
     interop("sync-kubernetes", (*SYNC, "tests/helm/control_plane", "tests/support/kubernetes.sh",
                                 "docs/guides/importing-pods.md"), sync, reads=("tests/helm/", "deploy/")),
