@@ -3,6 +3,7 @@
 Method: run both archives, that for arm64 under qemu. `tests/run arm64` provides the namespaces."""
 import os
 import shutil
+import subprocess
 import tempfile
 import unittest
 from pathlib import Path
@@ -47,10 +48,13 @@ class Contents(test_archive.Contents):
 
 
 class EmptyRoot(unittest.TestCase):
-    def test_a_node_and_the_cli_need_nothing_from_this_machine(self):
+    def test_a_node_and_the_cli_need_only_dev_urandom_from_this_machine(self):
         shared, scratch, empty = (Path(self.enterContext(tempfile.TemporaryDirectory())) for _ in range(3))
         self.enterContext(mock.patch.object(tempfile, "tempdir", str(shared)))
-        inside = [shutil.which("chroot"), str(self.enterContext(roots.Root(empty, scratch, shared)).path)]
+        root = self.enterContext(roots.Root(empty, scratch, shared))
+        # On x86-64, libstdc++ asks the processor for random numbers.
+        subprocess.run(["mount", "--bind", "/dev/urandom", root.write("/dev/urandom", "")], check=True)
+        inside = [shutil.which("chroot"), str(root.path)]
         folder = archives.unpack("arm64", shared) / "bin"
         node = self.enterContext(archives.Node([*inside, str(folder / "musterd")], cluster.free_port()))
         killed.register(node, "größe")
