@@ -16,7 +16,7 @@ def missing_in_layout(path):
     """Only this much can be seen in a static program without symbols."""
     return _not_found(read_elf(path, "--file-header", "--program-headers", "--dynamic"), {
         "position independence": r"Type:\s+DYN", "read-only relocations": "GNU_RELRO", "immediate binding": "BIND_NOW",
-        "a stack that is not executable": r"GNU_STACK.* RW +0x"})
+        "a stack that is not executable": r"GNU_STACK.* RW +0"})
 
 
 def missing_in(path):

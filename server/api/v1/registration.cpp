@@ -1,9 +1,12 @@
 #include "server/api/v1/registration.hpp"
 
 #include <arpa/inet.h>
+#include <unistd.h>
 
-#include <cstdio>
-#include <random>
+#include <array>
+#include <cstdint>
+#include <format>
+#include <stdexcept>
 #include <utility>
 
 #include "server/api/common/check_refusal.hpp"
@@ -12,11 +15,11 @@
 namespace muster::api::v1 {
 namespace {
 
+/// Not std::random_device, which needs a free file descriptor on arm64.
 std::string random_id() {
-  std::random_device random;
-  char text[40];
-  const int length = std::snprintf(text, sizeof text, "%08x%08x%08x%08x", random(), random(), random(), random());
-  return std::string(text, static_cast<std::size_t>(length));
+  std::array<std::uint64_t, 2> words{};
+  if (::getentropy(words.data(), sizeof words) != 0) throw std::runtime_error("the system provides no random numbers");
+  return std::format("{:016x}{:016x}", words[0], words[1]);
 }
 
 /// Returns the IPv4 address at the beginning of an id such as "10.0.0.7:8080", or none.

@@ -1,10 +1,11 @@
 #pragma once
 
 #include <pthread.h>
+#include <unistd.h>
 
 #include <cstdint>
+#include <exception>
 #include <functional>
-#include <random>
 #include <utility>
 
 namespace muster::detail {
@@ -37,7 +38,8 @@ class Random {
   static void seed() {
     // Otherwise all child processes would draw the same numbers after `fork`.
     [[maybe_unused]] static const int registered = pthread_atfork(nullptr, nullptr, [] { state_ = 0; });
-    state_ = std::uint64_t{std::random_device()()} << 32U | std::random_device()();
+    // Not std::random_device, which needs a free file descriptor on arm64.
+    if (::getentropy(&state_, sizeof state_) != 0) std::terminate();
   }
 
   static inline constinit thread_local std::uint64_t state_ = 0;  // 0 means: not seeded
