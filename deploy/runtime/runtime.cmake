@@ -9,6 +9,8 @@ set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${MUSTER_RUNTIME}
 # Programs that are not installed, such as the tests, load the compiler's own file.
 cmake_path(GET MUSTER_RUNTIME PARENT_PATH runtime_folder)
 list(APPEND CMAKE_BUILD_RPATH ${runtime_folder})
+# std::format needs arithmetic routines that Debian 12's libgcc_s lacks. The static libgcc has them, and no unwinder.
+string(APPEND CMAKE_CXX_STANDARD_LIBRARIES " -lgcc")
 
 # muster_runtime(PROGRAM PACKAGE [EXCLUDE_FROM_ALL]) puts a copy of the library into lib/PACKAGE, both in the build folder
 # and in the installation, and makes the program load it.

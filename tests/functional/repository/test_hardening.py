@@ -4,6 +4,7 @@ Method: readelf inspects the programs under test. For other builds, CMake only c
 commands that it would run."""
 import json
 import os
+import re
 import shlex
 import subprocess
 import sys
@@ -37,6 +38,15 @@ class Programs(unittest.TestCase):
             return
         for program in (daemon, daemon.with_name("muster")):
             self.assertEqual(hardening.missing_in(program), [], program)
+
+    def test_they_start_with_only_the_systems_libraries_and_their_own(self):
+        """Without its cache, the loader does not find what a newer compiler has installed."""
+        for name in ("musterd", "muster"):
+            program = Path(musterd.binary()).with_name(name)
+            headers = subprocess.check_output(["readelf", "--program-headers", program], text=True)
+            loader = re.search(r"interpreter: (.*)\]", headers)[1]
+            done = subprocess.run([loader, "--inhibit-cache", program, "--version"], capture_output=True, check=False)
+            self.assertEqual(done.returncode, 0, done.stderr)
 
     def test_a_program_without_the_protections_is_noticed(self):
         program = Path(self.enterContext(tempfile.TemporaryDirectory()), "plain")
