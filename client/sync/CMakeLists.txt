@@ -21,6 +21,10 @@ target_link_libraries(muster_sync_base PUBLIC muster_client muster_options nlohm
 
 add_library(muster_sync_requests STATIC requests.cpp)
 target_link_libraries(muster_sync_requests PUBLIC muster_sync_base OpenSSL::SSL)
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # When it optimises, g++ reports coroutines of Asio whose memory Asio allocates and frees itself.
+  target_compile_options(muster_sync_requests PUBLIC -Wno-mismatched-new-delete)
+endif()
 
 # muster_sync_test(PROGRAM LIBRARY SOURCE...) adds unit tests to the target muster_sync_tests. Their programs are
 # bin/sync_*_test. `tests/interop/run sync-quick` runs them, and ctest does not.

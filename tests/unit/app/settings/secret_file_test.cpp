@@ -39,7 +39,7 @@ TEST_CASE("a file without a usable secret is refused with the reason") {
   CHECK(parse_secret_file("\xef\xbb\xbf\r\n").problem == "it is empty");
   CHECK(parse_secret_file("\xef\xbb\xbf\r\n", /*may_be_empty=*/true).problem.empty());
   CHECK(parse_secret_file("# Ansible managed\n# more\n").problem == "it has only comments");
-  CHECK(parse_secret_file(std::string("y\0z\0", 4)).problem.starts_with("it is in UTF-16"));
+  CHECK(parse_secret_file(std::string("y\0z\0", 4)).problem.contains("in UTF-16 without a byte order mark"));
   CHECK(parse_secret_file("sixteen bytes so\xef\xbb\xbf\n").problem.contains("byte order mark"));
   for (const char* text : {"guessable", "# Ansible managed\nguessable", "\xef\xbb\xbfonly 13 bytes"})
     CHECK(parse_secret_file(text).problem == "its secret must have at least 16 bytes: shorter ones can be guessed");
