@@ -96,6 +96,7 @@ Result<std::unique_ptr<Session>> Session::open(std::vector<std::string> addresse
   };
   // The library would log each failed attempt to connect. Some of its lines ignore the handle's callback.
   static std::once_flag quiet;
+  // NOLINTNEXTLINE(bugprone-invalid-enum-default-initialization): the level 0 turns the log off, but has no name
   std::call_once(quiet, [] { zoo_set_debug_level(ZooLogLevel{}); });
   const auto timeout_ms = static_cast<int>(std::chrono::milliseconds(timeout).count());
   session->handle_ = zookeeper_init(hosts.c_str(), on_event, timeout_ms, &id, session.get(), ZOO_NO_LOG_CLIENTENV);

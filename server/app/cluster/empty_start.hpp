@@ -3,7 +3,6 @@
 #include <chrono>
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "proto/peer/data_report.hpp"
@@ -52,7 +51,7 @@ class EmptyStart {
 
   /// `mark` says that the node has started empty, in this boot or an earlier one, and still lacks the cluster's data.
   /// Without it, the node never waits.
-  explicit EmptyStart(std::optional<store::EmptyMark> mark) : mark_(std::move(mark)) {}
+  explicit EmptyStart(std::optional<store::EmptyMark> mark) : mark_(mark) {}
 
   void update(const View& view);
   /// From now on, what the node has counts as the data of the cluster.

@@ -82,7 +82,7 @@ struct NullStream final : net::ByteStream {
 };
 
 void compare_writers() {
-  constexpr const char* date = "Mon, 28 Dec 2026 06:00:00 GMT";
+  static constexpr const char* date = "Mon, 28 Dec 2026 06:00:00 GMT";
   NullStream stream;
   net::ResponseWriter writer;
   const auto own = [&] {

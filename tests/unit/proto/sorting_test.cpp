@@ -13,6 +13,7 @@ TEST_CASE("items are sorted by their key, and equal ones keep their order") {
   const unsigned count = GENERATE(0U, 1U, 2U, 100U);
   std::minstd_rand random(count);
   std::vector<Numbered> items;
+  items.reserve(count);
   for (unsigned number = 0; number < count; ++number) items.emplace_back(std::to_string(random() % 7), number);
   std::vector<Numbered> expected = items;
   std::ranges::stable_sort(expected, std::greater(), &Numbered::first);

@@ -1,3 +1,5 @@
+#include <bit>
+
 #include <catch2/catch.hpp>
 
 #include "proto/peer/encode.hpp"
@@ -7,6 +9,8 @@
 // Goal: a record that cannot be used costs only itself, and is reported. Method: messages with one wrong record among
 // good ones.
 namespace muster::test {
+
+constexpr auto status_out_of_range = std::bit_cast<model::Status>(std::uint8_t{9});
 
 TEST_CASE("an unusable record costs only itself, although later records use the origins that it introduced") {
   peer::KeyedRecord first = full_record();
@@ -20,7 +24,7 @@ TEST_CASE("an unusable record costs only itself, although later records use the 
   const std::string messages[] = {
       with([](auto&, auto& key) { key.id = "a\nb"; }),
       with([](auto&, auto& key) { key.service = ""; }),
-      with([](auto& r, auto&) { r.registration->reported = model::Status{9}; }),
+      with([](auto& r, auto&) { r.registration->reported = status_out_of_range; }),
       with([](auto& r, auto&) { r.registration->version.clock = model::clock_max + 1; }),
       // A payload of the size of an origin, in a later format.
       with([](auto& r, auto&) { r.registration->payload = muster::model::Payload("\x02\x63\x0dsome new text"); }),
@@ -47,7 +51,7 @@ TEST_CASE("a record with a field of a later release arrives whole") {
 
 TEST_CASE("the report of unusable records names the first") {
   peer::KeyedRecord first = registered_record(), second = bare_record();
-  first.record.registration->reported = model::Status{9};
+  first.record.registration->reported = status_out_of_range;
   second.key.id = "\x1b[2J";
   CHECK(to_string(peer::decode_records(peer::encode_records(std::vector{first, second})).unusable) ==
         "2 unusable records; the first (service=orders id=w2): records[0].registration.reported is 9; at most 4 is "

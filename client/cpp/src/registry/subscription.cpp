@@ -16,12 +16,13 @@ constexpr int subscriptions_max = 64;  // for each service, since each one has a
 using OnChange = std::function<void(const List&)>;
 
 void call_subscriber(const std::shared_ptr<registry::Core>& core, const OnChange& changed, const List& list) {
-  std::string why = "an unknown exception";
+  std::string why;
   try {
     return changed(list);
   } catch (const std::exception& exception) {
     why = exception.what();
   } catch (...) {
+    why = "an unknown exception";
   }
   const std::string line = "the callback for changes of " + list.service() + " failed: " + why;
   core->post([&log = core->engine().environment.log, line] { log(line); });

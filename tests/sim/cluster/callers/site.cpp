@@ -144,6 +144,7 @@ void Site::add_callers() {
 
 std::vector<std::size_t> Site::order_from(std::size_t first) const {
   std::vector<std::size_t> order;
+  order.reserve(nodes_.size());
   for (std::size_t i = 0; i < nodes_.size(); ++i) order.push_back((first + i) % nodes_.size());
   return order;
 }
