@@ -277,10 +277,7 @@ func (h *Handle) beginToWait(err error, why string) {
 
 // askForID asks what has become of the replacement, and returns to the registry if the contract allows that.
 func (h *Handle) askForID() error {
-	fields := copyOf(h.fields)
-	fields["address"] = h.Info().Address // so that the node can tell whether the replacement runs elsewhere
-	body, _ := json.Marshal(fields)      // Register has checked that they can be encoded
-	got, err := h.ask(apiRequest{path: "/renew" + h.fence(), body: body})
+	got, err := h.ask(apiRequest{path: "/renew" + h.fence()})
 	info, now := h.Info(), h.clock.now()
 	switch {
 	case err == nil: // the node has this incarnation after all

@@ -35,7 +35,7 @@ const (
 	Registering State = "registering"
 	Registered  State = "registered"
 	Refused     State = "refused"  // a node refused the request as wrong: see the error
-	Replaced    State = "replaced" // another process registered this id later; final once that one reports UP at another address or port
+	Replaced    State = "replaced" // another process registered this id later; it returns when that one has gone
 )
 
 // Cancelled is the State of a registration that this client or someone else cancelled. It is also the Outcome of a call
@@ -175,8 +175,8 @@ func (h *Handle) State() State { return h.Info().State }
 // Err returns the last error, or nil if there was none. The error stays after a success, so check State first.
 func (h *Handle) Err() error { return h.Info().Err }
 
-// Done returns a channel that is closed when the registration has ended. A replacement that reports UP at another
-// address or port ends it. After any other replacement it may return, so the channel stays open.
+// Done returns a channel that is closed when the registration has ended. A replaced one may return, so the channel
+// stays open.
 func (h *Handle) Done() <-chan struct{} { return h.ended }
 
 // SetStatus sets the status of the instance. It returns at once; the client sends the status until a node accepts it.

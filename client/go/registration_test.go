@@ -344,27 +344,24 @@ func TestAHangingHeartbeatIsStopped(t *testing.T) {
 	equal(t, "cancelled", cancelled, true)
 }
 
-// Goal: Done closes after a replacement elsewhere, and not after a second start. Method: the node compares the port of
-// the replacement with the one in the body of a heartbeat.
-func TestDoneClosesOnlyAfterAReplacementElsewhere(t *testing.T) {
-	for laterPort, ends := range map[float64]bool{8080: false, 9090: true} {
+// Goal: Done stays open while a later process has the id, and closes after an operator's cancel. Method: the node
+// gives each answer to the heartbeats, which must have no body.
+func TestDoneStaysOpenWhileReplaced(t *testing.T) {
+	for replacement, state := range map[string]State{"registered": Replaced, "cancelled": Cancelled} {
 		client, clock, _ := testClient(t, nil, func(one asked) (int, string, map[string]string) {
-			replacement := "registered"
 			if !strings.Contains(one.path, "/renew") {
 				return 201, registered, nil
 			}
-			if one.body["address"] == "10.0.0.9" && one.body["port"] != laterPort {
-				replacement = "elsewhere"
-			}
+			equal(t, "fields in the body", len(one.body), 0)
 			return 409, `{"type": "urn:muster:problem:stale-incarnation", "replacement": "` + replacement + `"}`, nil
 		})
 		h, err := newHandle(client, "s", Registration{ID: "x", Address: "10.0.0.9", Port: 8080, Status: Up}, 5)
 		if err != nil {
 			t.Fatal(err)
 		}
-		equal(t, "continues", pass(h, clock, time.Minute), !ends)
-		equal(t, "state", h.State(), Replaced)
-		if ends {
+		equal(t, "continues", pass(h, clock, time.Minute), state == Replaced)
+		equal(t, "state", h.State(), state)
+		if state == Cancelled {
 			h.run(context.Background())
 			<-h.Done()
 		}

@@ -159,7 +159,7 @@ export class Registration extends EventEmitter {
   /** In lower case. */
   readonly service: string;
   readonly instance: string;
-  /** `refused` and `cancelled` are final. So is `replaced`, once the later process reports UP at another address or port. */
+  /** `refused` and `cancelled` are final. After `replaced`, it registers again when the later process has gone. */
   get state(): RegistrationState;
   /** The status that was set last. */
   get status(): Status;

@@ -80,7 +80,6 @@ void Presence::register_at(const std::string& address) {
   }
   NewInstance instance = options_.instance;
   instance.address = address;
-  instance.returns_after_any_replacement = !options_.program.empty();  // the program keeps running in any case
   registration_.reset();
   announced_.reset();
   lost_ = false;

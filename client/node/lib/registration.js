@@ -242,10 +242,7 @@ export class Registration extends EventEmitter {
   /** Asks what has become of the replacement, and returns to the registry if the contract allows that. */
   async #askForId() {
     if (this.#adopt(this.#incarnation)) return;
-    const { connectTimeoutMs } = this.#settings;
-    const { address } = await choose(this.#address ?? this.#fields.address, this.#caller.nodes.home, connectTimeoutMs);
-    // With this body, the node can tell whether the replacement runs elsewhere.
-    const response = await this.#ask('PUT', `/renew${this.#fence()}`, { ...this.#fields, address }, { kinds: GONE });
+    const response = await this.#ask('PUT', `/renew${this.#fence()}`, undefined, { kinds: GONE });
     const { replacement, next_incarnation: next = this.#incarnation } = response.document ?? {};
     if (![...MAY_RETURN, 'unknown'].includes(replacement)) {
       accepted(response); // throws, unless the node has this incarnation after all
@@ -258,6 +255,8 @@ export class Registration extends EventEmitter {
     // A worker that has only renewed was told neither its lease nor its address.
     const leaseMs = this.#renewalMs === Infinity ? LEASE_MS : this.#renewalMs + this.#intervalMs;
     if (now < this.#freeSince + (letsOthersFirst ? leaseMs : 0)) return;
+    const { connectTimeoutMs } = this.#settings;
+    const { address } = await choose(this.#address ?? this.#fields.address, this.#caller.nodes.home, connectTimeoutMs);
     this.#openAt = await openPort(address, this.#ports, connectTimeoutMs);
     if ((this.#openAt || !this.#ports.length) && !this.#leaving) await this.#register(next);
   }

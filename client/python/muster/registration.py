@@ -330,10 +330,7 @@ class Registration:
         """Asks what has become of the replacement, and returns to the registry if the contract allows that."""
         if self._follow_workers():
             return
-        address, _ = choose(self.address or self._fields.get("address"), self._caller.nodes.home,
-                            self._settings.connect_timeout_ms)
-        # With this body, the node can tell whether the replacement runs elsewhere.
-        response = self._ask("PUT", "/renew" + self._fence(), {**self._fields, "address": address}, kinds=GONE)
+        response = self._ask("PUT", "/renew" + self._fence(), kinds=GONE)
         replacement = response.document.get("replacement") if response.status >= 400 else None
         if replacement not in (*MAY_RETURN, "unknown"):
             accepted(response, ())  # raises, unless the node has this incarnation after all
@@ -347,6 +344,8 @@ class Registration:
         lease_ms = LEASE_MS if self._renewal_ms == NEVER else self._renewal_ms + self._interval_ms
         if now < self._free_since + (lease_ms if lets_others_first else 0):
             return
+        address, _ = choose(self.address or self._fields.get("address"), self._caller.nodes.home,
+                            self._settings.connect_timeout_ms)
         self._open_at = open_port(address, self._ports, self._settings.connect_timeout_ms)
         if (self._open_at or not self._ports) and self._cancel_at == NEVER:
             self._register(response.document.get("next_incarnation", self.incarnation))

@@ -337,30 +337,21 @@ class WithoutProgram(RegisterTest):
         wrapper.signal(signal.SIGINT)
         self.assertEqual((wrapper.wait(), self.instances()), (0, []))
 
-    def test_a_replacement_at_another_port_fails_it_and_one_at_the_same_does_not(self):
+    def test_it_returns_after_each_replacement_until_an_operator_cancels(self):
         wrapper = self.wrap("--json", "--id", "a", "--lease", "3s", program=[])
         self.enterContext(socket.create_server(("127.0.0.1", self.port)))
         first = self.becomes("UP")
-        path, later = f"/v1/services/{first['service']}/instances/a", first["incarnation"] + 100
-        self.daemon.put(path, {"port": self.port, "status": "STARTING", "incarnation": later})
-        self.prints_event(wrapper, "replaced")
-        self.daemon.delete(f"{path}?incarnation={later}")
-        self.becomes("UP")
-        self.daemon.put(path, {"port": 1, "incarnation": later + 100})
-        self.assertEqual((wrapper.wait(), [one["port"] for one in self.instances()]), (1, [1]))
-
-    def test_it_outlasts_a_one_off_process_at_another_port_and_fails_once_one_reports_up(self):
-        wrapper = self.wrap("--json", "--id", "a", "--lease", "3s", program=[])
-        self.enterContext(socket.create_server(("127.0.0.1", self.port)))
-        first = self.becomes("UP")
-        path, later = f"/v1/services/{first['service']}/instances/a", first["incarnation"] + 100
-        self.daemon.put(path, {"port": 1, "status": "STARTING", "incarnation": later})
-        self.prints_event(wrapper, "replaced")
-        self.daemon.delete(f"{path}?incarnation={later}")
-        self.assertEqual(self.becomes("UP")["port"], self.port)
-        self.daemon.put(path, {"port": 1, "status": "STARTING", "incarnation": later + 100})
-        self.daemon.put(path + "/status", {"status": "UP"})
-        self.assertEqual(wrapper.wait(), 1)
+        path, later = f"/v1/services/{first['service']}/instances/a", first["incarnation"]
+        for count, (port, status) in enumerate([(self.port, "STARTING"), (1, "STARTING"), (1, "UP")], 1):
+            later += 100
+            self.daemon.put(path, {"port": port, "status": status, "incarnation": later})
+            musterd.eventually(SOON_S, lambda count=count: self.assertEqual(self.events(wrapper).count("replaced"), count))
+            self.daemon.delete(f"{path}?incarnation={later}")
+            self.assertEqual(self.becomes("UP")["port"], self.port)
+            musterd.eventually(SOON_S, lambda: self.assertEqual(self.events(wrapper)[-1], "up"))
+        self.daemon.put(path, {"port": 1, "status": "UP", "incarnation": later + 100})
+        self.daemon.delete(path)
+        self.assertEqual((wrapper.wait(), self.instances()), (1, []))
 
     def test_a_refused_registration_fails(self):
         wrapper = self.wrap("--meta", "long=" + "x" * 5000, program=[])

@@ -37,15 +37,13 @@ struct NewInstance {
       0};  ///< Time without a heartbeat after which the instance is removed. 0: as above.
   /// Further fields of the API, as a JSON object: `{"health_check_url": "http://…"}`.
   std::string fields = {};
-  /// Lets it return even after a replacement at another address or port, which otherwise ends the registration.
-  bool returns_after_any_replacement = false;
 };
 
 enum class RegistrationState {
   registering,  ///< No node has accepted it yet, or the registry has forgotten it. The client keeps trying.
   registered,   ///< The client renews the lease.
   refused,      ///< Final: a node refused the request as wrong.
-  replaced,     ///< A later process has taken the id. Final if the error is of the kind `refused`, as after a move.
+  replaced,     ///< A later process has taken the id. It may return, unless the error is of the kind `refused`.
   cancelled,    ///< Final: cancelled by this client, or by another program.
 };
 

@@ -44,7 +44,6 @@ Keeper::Keeper(Engine& engine, std::string service, const NewInstance& instance,
       path_("/v1/services/" + escaped(service_) + "/instances/" + escaped(id_)),
       fields_(std::move(fields)),
       given_address_(instance.address),
-      returns_after_any_replacement_(instance.returns_after_any_replacement),
       wanted_(instance.status),
       incarnation_(incarnation),
       interval_(interval_standard),
@@ -246,11 +245,6 @@ void Keeper::begin_to_wait(const std::string& why) {
 boost::asio::awaitable<Result<void>> Keeper::ask_for_id() {
   Question question;
   question.path = "/renew" + fence();
-  if (!returns_after_any_replacement_) {  // so that the node can tell whether the replacement runs elsewhere
-    Json document = *parse_json(fields_);
-    document["address"] = address_;
-    question.body = compact(document);
-  }
   question.problems = {"unknown-instance", "stale-incarnation", "cancelled"};
   const auto reply = co_await ask(std::move(question));
   if (!reply) co_return reply.error();

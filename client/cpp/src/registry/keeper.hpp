@@ -72,7 +72,6 @@ class Keeper final : public Task {
   const std::string path_;
   const std::string fields_;         ///< Of the registration, as a JSON object.
   const std::string given_address_;  ///< Empty if the program gave none.
-  const bool returns_after_any_replacement_;
   const std::shared_ptr<ActiveCalls> calls_ = std::make_shared<ActiveCalls>();
 
   RegistrationState current_ = RegistrationState::registering;

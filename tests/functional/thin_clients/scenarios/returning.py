@@ -1,5 +1,4 @@
 """Goal: a running server whose id a later process has taken is listed again when that one has gone, and only then.
-If the later process reports UP at another address or port, the registration ends.
 Method: the test plays the later process and the operator at real daemons. It also opens the agents' ports."""
 import socket
 
@@ -18,8 +17,8 @@ class Returning(Scenario):
             made.listen(1000)
         return made
 
-    def server(self, node, port, **fields):
-        agent = self.agent(node, peers_ms=600_000)
+    def server(self, node, port, drain_ms=0, **fields):
+        agent = self.agent(node, peers_ms=600_000, drain_ms=drain_ms)
         agent.ask("register", service="shop", instance="s", port=port.getsockname()[1],
                   **{"status": "UP", "interval_s": 1, "duration_s": 600, **fields})
         self.soon_state(agent, "shop", "s", state="registered")
@@ -43,19 +42,47 @@ class Returning(Scenario):
         self.soon_equal(lambda: [node.get(PATH).json().get(key) for key in ("port", "status")],
                         [port.getsockname()[1], status])
 
-    def has_ended(self, agent):
-        self.soon(lambda: self.assertIn("another address or port", agent.state("shop", "s")["error"] or ""))
-        status = agent.state("shop", "s")["status"]
-        agent.ask("status", service="shop", instance="s", status="OUT_OF_SERVICE")
-        self.soon_state(agent, "shop", "s", state="replaced", status=status)
-
-    def test_a_replacement_at_another_address_or_port_is_final(self):
+    def test_it_waits_for_a_replacement_that_is_up_at_another_address_or_port_and_then_returns(self):
         node, port = self.daemon(), self.port()
+        agent = self.server(node, port)
         for other in ({"port": 1}, {"address": "127.0.0.2"}, {"secure_port": 1}):
-            agent = self.server(node, port)
-            leave = self.replace(node, agent, **other)
-            self.has_ended(agent)
+            leave = self.replace(node, agent, status="UP", **other)
+            self.keeps_waiting(agent)
+            self.assertEqual({key: node.get(PATH).json()[key] for key in other}, other)
             node.delete(leave)
+            self.soon_state(agent, "shop", "s", state="registered")
+            self.is_listed(node, port)
+
+    def test_an_operators_cancel_ends_the_wait_for_a_replacement_elsewhere(self):
+        node = self.daemon()
+        agent = self.server(node, self.port())
+        self.replace(node, agent, port=1, status="UP")
+        self.keeps_waiting(agent)
+        node.delete(PATH)
+        self.soon_state(agent, "shop", "s", state="cancelled")
+        self.assertEqual(node.get(PATH).status, 404)
+
+    def test_an_old_version_that_is_slow_to_stop_does_not_take_the_id_back(self):
+        """Its port stays open. It begins to leave either before or after it has noticed the replacement."""
+        for has_noticed in (True, False):
+            node = self.daemon()
+            old = self.server(node, self.port(), drain_ms=2000, interval_s=1 if has_noticed else 200)
+            leave = self.replace(node, *[old] * has_noticed, port=1, status="UP")
+            old.ask("cancel", service="shop", instance="s")
+            self.assertEqual([node.get(PATH).json()[key] for key in ("port", "status")], [1, "UP"])
+            node.delete(leave)
+            old.ask("status", service="shop", instance="s", status="UP")
+            old.ask("exit")
+            self.assertEqual((old.end(), node.get(PATH).status), (0, 404))
+
+    def test_an_old_version_that_has_closed_its_port_stays_out(self):
+        node, port = self.daemon(), self.port()
+        old = self.server(node, port)
+        leave = self.replace(node, old, port=1, status="UP")
+        port.shutdown(socket.SHUT_RDWR)
+        node.delete(leave)
+        self.keeps_waiting(old)
+        self.assertEqual(node.get(PATH).status, 404)
 
     def test_a_status_finds_that_a_replacement_elsewhere_has_already_left(self):
         node, port = self.daemon(), self.port()
@@ -74,14 +101,6 @@ class Returning(Scenario):
         self.replace(node, port=1, status="STARTING", lease={"interval_s": 1, "duration_s": 2})
         self.is_listed(node, port)
 
-    def test_the_wait_ends_when_the_replacement_elsewhere_reports_up(self):
-        node = self.daemon()
-        agent = self.server(node, self.port())
-        self.replace(node, agent, port=1, status="STARTING")
-        self.keeps_waiting(agent)
-        node.put(PATH + "/status", {"status": "UP"})
-        self.has_ended(agent)
-
     def test_the_later_process_may_use_another_node(self):
         (home, other, third), port = self.cluster().nodes, self.port()
         agent = self.server(home, port)
@@ -93,15 +112,9 @@ class Returning(Scenario):
         self.soon_equal(lambda: [node.get(PATH).json().get("address") for node in (other, third)], ["127.0.0.1"] * 2)
         self.replace(third, agent, address="127.0.0.2", status="STARTING", incarnation=2 ** 50)
         third.put(PATH + "/status", {"status": "UP"})
-        self.has_ended(agent)
-
-    def test_a_start_elsewhere_ends_the_wait_for_a_second_start(self):
-        node = self.daemon()
-        agent = self.server(node, self.port())
-        self.replace(node, agent)
         self.keeps_waiting(agent)
-        self.replace(node, port=1)
-        self.has_ended(agent)
+        third.delete(f"{PATH}?incarnation={2 ** 50}")
+        self.soon_state(agent, "shop", "s", state="registered")
 
     def test_it_only_stands_in_for_a_process_that_was_evicted(self):
         """The later process misses its heartbeats, and sends its next request only when the test sets a status."""
