@@ -186,6 +186,16 @@ class Values(InNamespace):
         self.assertEqual([(one["nodePort"], one["protocol"]) for one in dns["ports"]], [(30600, "UDP"), (30600, "TCP")])
         self.assertEqual({apis["externalTrafficPolicy"], dns["externalTrafficPolicy"]}, {"Local"})
 
+    def test_a_load_balancer_needs_the_networks_that_may_connect(self):
+        template = ["helm", "template", "muster", CHART, "--set",
+                    f"{SECRETS},external.enabled=true,settings.dns.listen=0.0.0.0:8600"]
+        # Neither an annotation nor a class shows that a load balancer is internal.
+        for values in ("external.type=LoadBalancer", "external.annotations.team=a", "external.loadBalancerClass=a"):
+            self.assertIn("Set external.sourceRanges", run(*template, "--set", values, code=1))
+        for network in ("10.0.0.0/8", "0.0.0.0/0"):
+            rendered = run(*template, "--set", f"external.sourceRanges={{{network}}}")
+            self.assertEqual(rendered.count(f'loadBalancerSourceRanges: ["{network}"]'), 2)
+
     def test_a_missing_secret_gets_a_warning(self):
         notes = run("helm", "install", "muster", CHART, "--set", f"{SECRETS},replicas=0")
         self.assertIn("no pod can start until these keys of Secrets exist: secret in muster-credentials", notes)

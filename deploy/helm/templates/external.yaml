@@ -1,6 +1,9 @@
 {{- /* For machines. DNS has a Service of its own, as in services.yaml, and since some balancers cannot mix protocols. */}}
 {{- if and (include "muster.hasNodes" .) (.Values.external).enabled }}
 {{- $external := .Values.external }}
+{{- if not (or (eq ($external.type | default "") "NodePort") $external.sourceRanges) }}
+{{- fail "Most clouds would open the load balancer to the internet. Set external.sourceRanges to the networks of your machines, such as {10.0.0.0/8}, or to {0.0.0.0/0} to admit all who can reach it." }}
+{{- end }}
 {{- $ports := dict "external" list "external-dns" list }}
 {{- $nodePorts := $external.nodePorts | default dict | deepCopy }}
 {{- range include "muster.ports" . | fromYamlArray }}
