@@ -98,8 +98,8 @@ void Presence::follow_loss(const RegistrationInfo& info) {
                      (may_return ? "until the id is free again" : "any more") +
                      (options_.program.empty() ? "" : "; the application keeps running"));
   }
-  if (!may_return || leaving() || Clock::now() < register_after_) return;
   announced_.reset();
+  if (!may_return || leaving() || Clock::now() < register_after_) return;
   register_after_ = Clock::now() + pause_between_questions;
   if (const auto address = normal_address(info.address)) follow_port(*address);
   registration_->set_status(registration_->info().status);  // so that the client asks for the id now
