@@ -29,8 +29,9 @@ const (
 	kindOfService = "service"
 	unfinishedAge = time.Hour // no write takes longer than this
 	forgottenAge  = 30 * 24 * time.Hour
-	writesApart   = time.Second // the shortest time between two writes of one file
-	failuresApart = time.Minute // the longest time between two attempts, after many failures
+	listAgeMax    = 24 * time.Hour // of a list in the default folder
+	writesApart   = time.Second    // the shortest time between two writes of one file
+	failuresApart = time.Minute    // the longest time between two attempts, after many failures
 )
 
 var (
@@ -62,11 +63,12 @@ func (p *writeSchedule) next() time.Duration {
 }
 
 // cache reads and writes the files in the cache folder, so that lists survive a restart. Without a folder it does
-// nothing. Its methods return no errors; they count and log them. Only one goroutine uses each file.
+// nothing. Its methods return no errors; they count and log them, except those of the default folder. Only one
+// goroutine uses each file.
 type cache struct {
-	folder string
-	nodes  []string // the configured ones
-	logf   func(string, ...any)
+	cachePlace
+	nodes []string // the configured ones
+	logf  func(string, ...any)
 
 	mu                      sync.Mutex // guards the fields below
 	writes, errors, ignored int64
@@ -91,26 +93,32 @@ func cacheName(service string) string {
 			slug[at] = '_'
 		}
 	}
-	sum := sha256.Sum256([]byte(service))
-	return fmt.Sprintf("service-%s-%s.jsonl", slug, hex.EncodeToString(sum[:8]))
+	return fmt.Sprintf("service-%s-%s.jsonl", slug, shortHash(service))
+}
+
+func shortHash(text string) string {
+	sum := sha256.Sum256([]byte(text))
+	return hex.EncodeToString(sum[:8])
 }
 
 // ownName adds the cluster to the name of a file.
 func (c *cache) ownName(name string) string {
-	nodes := slices.Sorted(slices.Values(c.nodes))
-	sum, extension := sha256.Sum256([]byte(strings.Join(nodes, " "))), filepath.Ext(name)
-	return fmt.Sprintf("%s-%x%s", strings.TrimSuffix(name, extension), sum[:8], extension)
+	extension := filepath.Ext(name)
+	return strings.TrimSuffix(name, extension) + "-" + c.cluster + extension
 }
 
 // newest returns the newest valid document of this cluster, or nil. Here and in write, the name is without the cluster.
 func (c *cache) newest(name, kind string) []byte {
-	entries, _ := os.ReadDir(c.folder) // there may be no folder, or not yet
+	if !c.keeps(kind) {
+		return nil
+	}
+	entries, _ := os.ReadDir(c.folder) // there may be no folder yet
 	var found []fs.FileInfo
 	for _, entry := range entries {
 		if entry.Name() != name && ofCluster.ReplaceAllString(entry.Name(), ".jsonl") != name {
 			continue
 		}
-		if info, err := entry.Info(); err == nil {
+		if info, err := entry.Info(); err == nil && (!c.isDefault || info.Name() == c.ownName(name) && belongsToThisUser(info)) {
 			found = append(found, info)
 		}
 	}
@@ -128,9 +136,6 @@ func (c *cache) newest(name, kind string) []byte {
 
 // read returns the document of a file, or nil if there is no valid file.
 func (c *cache) read(name, kind string) []byte {
-	if c.folder == "" {
-		return nil
-	}
 	text, err := readFile(filepath.Join(c.folder, name))
 	var document []byte
 	if err == nil {
@@ -157,6 +162,9 @@ func readFile(path string) ([]byte, error) {
 }
 
 func (c *cache) ignore(name string, err error) {
+	if c.isDefault {
+		return
+	}
 	c.mu.Lock()
 	c.ignored++
 	c.lastError = fmt.Sprintf("ignoring the cache file %s: %v; the next response replaces it", filepath.Join(c.folder, name), err)
@@ -167,10 +175,13 @@ func (c *cache) ignore(name string, err error) {
 
 // write replaces a file and returns whether that succeeded. It logs a failure only if the write before succeeded.
 func (c *cache) write(name, kind string, document []byte) bool {
-	if c.folder == "" {
+	if !c.keeps(kind) {
 		return true
 	}
 	err := c.replace(name, kind, document)
+	if err != nil && c.isDefault {
+		return false
+	}
 	c.mu.Lock()
 	first := !c.failing
 	c.failing = err != nil

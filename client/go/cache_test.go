@@ -62,7 +62,7 @@ func TestDamagedFilesAreIgnored(t *testing.T) {
 func TestAFolderThatCannotBeWritten(t *testing.T) {
 	place := filepath.Join(t.TempDir(), "cache")
 	var reports atomic.Int32
-	files := &cache{folder: place, logf: func(string, ...any) { reports.Add(1) }}
+	files := &cache{cachePlace: cachePlace{folder: place}, logf: func(string, ...any) { reports.Add(1) }}
 	if err := os.WriteFile(place, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}

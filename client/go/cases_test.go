@@ -27,7 +27,7 @@ var checks = map[string]func(t *testing.T, text []byte, random *fixed){
 	"weights": checkWeight, "suspicious_responses": checkSuspicious, "balancer": checkBalancer, "selection": checkBalancer, "node_selection": checkNodeSelection,
 	"preservation": checkPreservation, "calls": checkCalls, "automatic": checkAutomatic, "shares": checkShares, "consistent_hash": checkConsistentHash,
 	"event_stream": checkEventStream, "watch_paths": checkWatchPath, "stream_pauses": checkStreamPauses, "watching": checkWatching,
-	"cache_names": checkCacheName, "cache_contents": checkCacheContent, "cache_cleanup": checkCacheCleanup,
+	"cache_names": checkCacheName, "cache_places": checkCachePlace, "cache_contents": checkCacheContent, "cache_cleanup": checkCacheCleanup,
 }
 
 // Goal: clients of all languages follow the same rules. Method: runs the cases that all languages share.
@@ -228,6 +228,24 @@ func checkCacheName(t *testing.T, text []byte, _ *fixed) {
 	same(t, one, cacheName(one.Service), one.File)
 }
 
+func checkCachePlace(t *testing.T, text []byte, _ *fixed) {
+	var one struct {
+		Nodes              []string
+		Home, Token, Files string
+		Caches             string `json:"XDG_CACHE_HOME"`
+		CacheDir           string `json:"cache_dir"`
+		TokenFile          string `json:"token_file"`
+	}
+	decode(t, text, &one)
+	t.Setenv("HOME", one.Home)
+	t.Setenv("XDG_CACHE_HOME", one.Caches)
+	config, files := Config{Nodes: one.Nodes, CacheDir: one.CacheDir, Token: Token(one.Token), TokenFile: one.TokenFile}, ""
+	if place := config.cachePlace(); place.folder != "" {
+		files = place.folder + "/*-" + place.cluster
+	}
+	same(t, one, files, one.Files)
+}
+
 func checkCacheContent(t *testing.T, text []byte, _ *fixed) {
 	var one struct {
 		Kind, Content string
@@ -256,7 +274,7 @@ func checkCacheCleanup(t *testing.T, text []byte, _ *fixed) {
 	if err := os.Chtimes(path, written, written); err != nil {
 		t.Fatal(err)
 	}
-	(&cache{folder: folder, logf: t.Logf}).sweep()
+	(&cache{cachePlace: cachePlace{folder: folder}, logf: t.Logf}).sweep()
 	_, err := os.Stat(path)
 	same(t, one, os.IsNotExist(err), one.Removed)
 }

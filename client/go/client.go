@@ -46,7 +46,7 @@ func newClient(config Config, clock clock, rng *rng) (*Client, error) {
 		return nil, err
 	}
 	c := &Client{config: config, clock: clock, rng: rng, handles: map[key]*Handle{}, finders: map[string]*finder{}}
-	c.files = &cache{folder: config.CacheDir, nodes: config.Nodes, logf: config.Logf}
+	c.files = &cache{cachePlace: config.place, nodes: config.Nodes, logf: config.Logf}
 	c.nodes = newNodeSet(&c.config, clock, rng)
 	c.caller = newCaller(&c.config, c.nodes, clock)
 	c.caller.oldestList = c.oldestList

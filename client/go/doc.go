@@ -1,7 +1,7 @@
 // Package muster is a client for the service registry muster. It registers instances and renews their leases, finds the
 // instances of services, also while no node responds, and picks an endpoint for each call.
 //
-//	client, err := muster.New(muster.Config{Nodes: []string{"http://127.0.0.1:8761"}, CacheDir: "shop-cache"})
+//	client, err := muster.New(muster.Config{Nodes: []string{"http://127.0.0.1:8761"}})
 //	me, err := client.Register(ctx, muster.Registration{Service: "orders", ID: "orders-1", Port: 8080})
 //	me.Up()                                             // ready for calls
 //	web := http.Client{Transport: client.RoundTripper(nil)}

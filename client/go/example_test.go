@@ -12,7 +12,7 @@ import (
 
 func Example() {
 	ctx := context.Background()
-	client, err := muster.New(muster.Config{Nodes: []string{"http://127.0.0.1:8761"}, CacheDir: "shop-cache"})
+	client, err := muster.New(muster.Config{Nodes: []string{"http://127.0.0.1:8761"}})
 	if err != nil {
 		log.Fatal(err)
 	}

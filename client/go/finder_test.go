@@ -190,7 +190,7 @@ func TestAnUnknownServiceHasNoFile(t *testing.T) {
 func TestAnOutdatedListFromDisk(t *testing.T) {
 	folder := t.TempDir()
 	write := func(confirmed int64) {
-		files := &cache{folder: folder, logf: t.Logf}
+		files := &cache{cachePlace: cachePlace{folder: folder, cluster: shortHash("")}, logf: t.Logf}
 		document := fmt.Sprintf(`{"nodes":["http://b:1"],"service":"s","confirmed_at_ms":%d,"etag":"\n","instances":[{"id":"1","status":"UP"},{"id":"2","status":"UP"},{"id":"3","status":"UP"},{"id":"4","status":"UP"}]}`, confirmed)
 		equal(t, "written", files.write(cacheName("s"), kindOfService, []byte(document)), true)
 	}

@@ -132,7 +132,7 @@ func testClient(t testing.TB, change func(*Config), respond func(asked) (int, st
 	t.Helper()
 	clock, net := newHandClock(), &network{respond: respond}
 	config := Config{
-		Nodes: []string{nodeA, nodeB}, ClientID: "test", Transport: net, Logf: t.Logf, NoWatch: true,
+		Nodes: []string{nodeA, nodeB}, ClientID: "test", Transport: net, Logf: t.Logf, NoWatch: true, CacheDir: "none",
 		WallClock: func() time.Time { return time.UnixMilli(1_700_000_000_000).Add(clock.now()) },
 	}
 	if change != nil {

@@ -34,8 +34,8 @@ type Config struct {
 	Nodes []string
 	// ClientID determines the order of nodes for this client. Default: 128 random bits.
 	ClientID string
-	// CacheDir is a folder in which lists survive a restart of the program. The default is the variable
-	// MUSTER_CACHE_DIR; without it, lists are kept in memory only.
+	// CacheDir is a folder in which lists survive a restart of the program, or "none". The default is the variable
+	// MUSTER_CACHE_DIR, else muster in [os.UserCacheDir], unless all nodes are on loopback.
 	CacheDir string
 	// NoWatch makes the client poll only. By default it follows a stream of changes, and polls only while none works.
 	NoWatch bool
@@ -90,6 +90,8 @@ type Config struct {
 	// CallerName is the name under which nodes show this program among the callers of the services that it finds.
 	// Default: the services that the client has registered.
 	CallerName string
+
+	place cachePlace // set by complete, while it has the token
 }
 
 // complete returns the settings with all defaults, or an error.
@@ -153,6 +155,7 @@ func (c Config) complete() (_ Config, err error) {
 	if err := c.completeCredentials(); err != nil {
 		return c, err
 	}
+	c.place = c.cachePlace()
 	err = c.completeTransport()
 	return c, err
 }

@@ -97,6 +97,9 @@ func (v *view) read(document []byte, files *cache, now time.Duration, wall time.
 			v.diskAge = durationMax
 		}
 	}
+	if files.isDefault && v.diskAge > listAgeMax {
+		return
+	}
 	v.old = v.diskAge > oldAfter
 	v.readAt, v.source, v.known, v.lastResponse, v.seen, v.shown = now, FromDisk, known, known, true, nil
 	v.tag = cleanTag(textOf(fields["etag"]))

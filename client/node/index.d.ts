@@ -22,7 +22,10 @@ export interface Settings {
   nodes: readonly string[];
   /** Determines the order in which this client uses the nodes. Default: 128 random bits. */
   clientId: string;
-  /** A folder in which lists survive a restart of the program. Default: `MUSTER_CACHE_DIR`, else they are kept in memory only. */
+  /**
+   * A folder in which lists survive a restart of the program, or `'none'`. Default: `MUSTER_CACHE_DIR`, else `muster` in
+   * the user's cache folder, unless all nodes are on loopback.
+   */
   cacheDir: string | null;
   /** The token for the nodes. It is not enumerable, so printing the settings does not show it. Default: `MUSTER_TOKEN`. */
   token: string | null;

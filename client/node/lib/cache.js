@@ -5,7 +5,8 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { constants } from 'node:fs';
 import { lstat, mkdir, open, readdir, rename, unlink } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
+import { belongsToThisUser, credentialOf, defaultFolder } from './cache_place.js';
 import { CacheError } from './errors.js';
 
 const FORMAT = 1;
@@ -22,6 +23,7 @@ const REMOVED = [
 ];
 const WRITES_APART_MS = 1000;
 const WRITES_APART_MAX_MS = 60_000;
+const DEFAULT_LIST_AGE_MAX_MS = 86_400_000;
 
 /** The file with all known nodes. */
 export const NODES_FILE = 'nodes.jsonl';
@@ -50,6 +52,7 @@ export class WriteSchedule {
 /**
  * A folder of cache files. Does nothing if `folder` is null. Ignores files of another cluster. Methods do not reject:
  * they count failures and pass them to `warn`. When writes begin to fail, Node also prints one warning.
+ * Failures of the default folder are not reported.
  */
 export class Cache {
   writes = 0;
@@ -59,22 +62,49 @@ export class Cache {
   #folder;
   #nodes;
   #warn;
+  #credential;
   #isFailing = false;
 
   /**
    * @param {string|null} folder
    * @param {import('./nodes.js').Nodes} nodes
    * @param {(error: CacheError) => void} warn
+   * @param {string|null} credential for the default folder alone
    */
-  constructor(folder, nodes, warn = () => {}) {
+  constructor(folder, nodes, warn = () => {}, credential = null) {
     this.#folder = folder;
     this.#nodes = nodes;
     this.#warn = warn;
+    this.#credential = credential;
+  }
+
+  /** The cache of a client with these settings. */
+  static of(settings, nodes, warn, environment = process.env) {
+    if (settings.cacheDir === null) return new Cache(defaultFolder(settings.nodes, environment), nodes, warn, credentialOf(settings));
+    return new Cache(settings.cacheDir === 'none' ? null : settings.cacheDir, nodes, warn);
+  }
+
+  get #isDefault() {
+    return this.#credential !== null;
+  }
+
+  /** The age above which a list from disk is not used. */
+  get listAgeMaxMs() {
+    return this.#isDefault ? DEFAULT_LIST_AGE_MAX_MS : Infinity;
+  }
+
+  /** Where this client writes a file, or null if it keeps none of this name. */
+  pathOf(name) {
+    if (!this.#folder || (this.#isDefault && name === NODES_FILE)) return null;
+    const cluster = this.#nodes.configured.sort().join(' ') + (this.#isDefault ? `\n${this.#credential}` : '');
+    return join(this.#folder, name.replace(/\.jsonl$/, `-${sha256(cluster).slice(0, 16)}.jsonl`));
   }
 
   /** The newest valid document of this cluster, or null. Here and in `write`, `name` is without the cluster. */
   async read(name, kind) {
-    if (!this.#folder) return null;
+    const own = this.pathOf(name);
+    if (!own) return null;
+    if (this.#isDefault) return (await belongsToThisUser(own)) ? this.#readFile(basename(own), kind) : null;
     const found = [];
     for (const one of await readdir(this.#folder).catch(() => [])) {
       if (one !== name && one.replace(/-[0-9a-f]{16}(?=\.jsonl$)/, '') !== name) continue;
@@ -110,23 +140,25 @@ export class Cache {
 
   /** Counts and reports a file that cannot be used. */
   ignore(name, error) {
+    if (this.#isDefault) return;
     this.ignored += 1;
     this.#report(`ignoring the cache file ${join(this.#folder, name)}: ${error.message}; the next response replaces it`);
   }
 
   /** Writes a file. Resolves to false if that fails. */
   async write(name, kind, document) {
-    if (!this.#folder) return true;
+    const path = this.pathOf(name);
+    if (!path) return true;
     const unfinished = join(this.#folder, `.${name}.${process.pid}.${randomBytes(4).toString('hex')}`);
     try {
       const content = pack(kind, { nodes: this.#nodes.order, ...document });
       await makeFolder(this.#folder);
       await withFile(unfinished, 'wx', (file) => file.writeFile(content).then(() => file.sync()));
-      const cluster = sha256(this.#nodes.configured.sort().join(' ')).slice(0, 16);
-      await rename(unfinished, join(this.#folder, name.replace(/\.jsonl$/, `-${cluster}.jsonl`)));
+      await rename(unfinished, path);
       await withFile(this.#folder, 'r', (folder) => folder.sync());
     } catch (error) {
       await unlink(unfinished).catch(() => {});
+      if (this.#isDefault) return false;
       this.errors += 1;
       this.#report(
         `cannot write ${name} in the cache folder ${this.#folder}: ${error.message}; lists are kept in memory only. ` +

@@ -118,7 +118,7 @@ export class Client extends EventEmitter {
     };
     const files = transport ? null : new TlsFiles(this.#settings, log);
     this.#transport = transport ?? new HttpTransport({}, () => files.options());
-    this.#cache = new Cache(this.#settings.cacheDir, nodes, warn);
+    this.#cache = Cache.of(this.#settings, nodes, warn);
     const caller = new Caller(this.#settings, nodes, this.#transport, clock);
     caller.onWarning = ({ message }) => log(new UnavailableError(`${message}. The client continues to try`));
     caller.onOutage = (text) => (this.listenerCount('warning') ? warn : log)(new UnavailableError(text));

@@ -62,7 +62,7 @@ export function settle(options = {}, environment = process.env) {
   const cacheDir = folder ?? (environment.MUSTER_CACHE_DIR || null);
   if (typeof clientId !== 'string') throw new SettingError('clientId is not a string; give one, or leave it out');
   if (cacheDir !== null && (typeof cacheDir !== 'string' || !cacheDir)) {
-    throw new SettingError('cacheDir is not a path; give the path of a folder, or leave it out to keep lists in memory');
+    throw new SettingError('cacheDir is not a path; give the path of a folder, or "none" to keep lists in memory');
   }
   if (typeof watch !== 'boolean') throw new SettingError(`watch is ${shown(watch)}; give true or false`);
   if (zone !== null && typeof zone !== 'string') throw new SettingError(`zone is ${shown(zone)}; give its name, or leave it out`);

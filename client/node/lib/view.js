@@ -109,6 +109,8 @@ export class View {
     const name = fileName(this.service);
     const document = await cache.read(name, 'service');
     if (document === null) return;
+    const age = typeof document.confirmed_at_ms === 'number' ? clock.wall() - document.confirmed_at_ms : NaN;
+    if (age > cache.listAgeMaxMs) return;
     try {
       if (document.service !== this.service) throw new Error('it belongs to another service');
       this.#known = endpointsOf(document);
@@ -117,7 +119,6 @@ export class View {
       cache.ignore(name, error);
       return;
     }
-    const age = typeof document.confirmed_at_ms === 'number' ? clock.wall() - document.confirmed_at_ms : NaN;
     this.#storedAt = age >= 0 ? clock.now() - age : null;
     this.#isOld = age > OLD_MS;
     this.source = 'disk';

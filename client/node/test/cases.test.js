@@ -288,6 +288,11 @@ const checks = {
     assert.equal(fileName(service), file);
   },
 
+  cache_places({ nodes, cache_dir: cacheDir, token, token_file: tokenFile, files, ...environment }) {
+    const settings = settle({ nodes, cacheDir, token, tokenFile }, environment);
+    assert.equal(Cache.of(settings, { configured: nodes }, null, environment).pathOf('*.jsonl'), files && `${files}.jsonl`);
+  },
+
   cache_contents({ kind, content, document }) {
     assert.deepEqual(
       orNull(() => unpack(Buffer.from(content), kind)),

@@ -4,6 +4,8 @@ import { runInNewContext } from 'node:vm';
 import { Listing, TransportError } from '../index.js';
 import { byBytes, endpointsOf } from '../lib/listing.js';
 
+process.env.MUSTER_CACHE_DIR = 'none'; // the nodes of these tests are not on loopback
+
 /** Runs all tasks that do not wait for a timer. */
 export async function settled() {
   for (let round = 0; round < 20; round += 1) await new Promise(setImmediate);

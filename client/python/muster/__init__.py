@@ -1,7 +1,7 @@
 """A thin client for the service registry muster. It uses the standard library only; Python 3.15 or later.
 
     import muster
-    client = muster.Client(nodes=["http://127.0.0.1:8761"], cache_dir="shop-cache")
+    client = muster.Client(nodes=["http://127.0.0.1:8761"])
     endpoint = client.pick("demo")
     print(endpoint.address, endpoint.port)
     client.close()

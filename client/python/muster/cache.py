@@ -11,7 +11,9 @@ import stat
 import time
 from typing import Any, Iterable, Optional
 
+from .cache_place import credential_of, default_folder
 from .clock import NEVER, doubled
+from .settings import Settings
 
 FORMAT = 1
 FILE_BYTES_MAX = 64 << 20
@@ -23,6 +25,7 @@ REMOVED = ((re.compile(r"\.(service-[a-z0-9._-]*-[0-9a-f]{16}|nodes)\.jsonl\.[0-
            (re.compile(r"service-[a-z0-9._-]*-[0-9a-f]{16}\.jsonl"), 30 * 86400))
 WRITES_APART_MS = 1000
 RETRY_MAX_MS = 60_000
+DEFAULT_LIST_AGE_MAX_MS = 86_400_000
 LOG = logging.getLogger("muster")
 
 
@@ -50,22 +53,45 @@ class WriteSchedule:
 
 class Cache:
     """A folder of cache files. Does nothing if `folder` is None. `nodes` are the configured nodes. Only one thread may
-    write. Methods do not raise: they count failures and log them."""
+    write. Methods do not raise: they count failures and log them. `credential` is for the default folder alone, whose
+    failures are not reported."""
 
-    def __init__(self, folder: Optional[str], nodes: Iterable[str]):
+    def __init__(self, folder: Optional[str], nodes: Iterable[str], credential: Optional[str] = None):
         self.folder, self._nodes = folder, frozenset(nodes)
-        self._cluster = hashlib.sha256(" ".join(sorted(self._nodes)).encode()).hexdigest()[:16]
+        self._is_default = credential is not None
+        self.list_age_max_ms = DEFAULT_LIST_AGE_MAX_MS if self._is_default else NEVER
+        cluster = " ".join(sorted(self._nodes)) + (f"\n{credential}" if self._is_default else "")
+        self._cluster = hashlib.sha256(os.fsencode(cluster)).hexdigest()[:16]
         self.writes, self.errors, self.ignored = 0, 0, 0
         self.last_error: Optional[str] = None
         self._failing = False
+
+    @classmethod
+    def of(cls, settings: Settings) -> "Cache":
+        if settings.cache_dir is None:
+            return cls(default_folder(settings), settings.nodes, credential_of(settings))
+        return cls(None if settings.cache_dir == "none" else settings.cache_dir, settings.nodes)
+
+    def _keeps(self, name: str) -> bool:
+        return bool(self.folder) and not (self._is_default and name == NODES_FILE)
+
+    def _own_name(self, name: str) -> str:
+        return re.sub(r"\.jsonl$", f"-{self._cluster}.jsonl", name)
+
+    def _may_read(self, found: str, name: str) -> bool:
+        if not self._is_default:
+            return True
+        user = os.geteuid() if hasattr(os, "geteuid") else 0  # on Windows, all files have the owner 0
+        return found == self._own_name(name) and os.lstat(os.path.join(self.folder or "", found)).st_uid == user
 
     def read(self, name: str, kind: str) -> Any:
         """The newest valid document of this cluster, or None. Here and in `write`, `name` is without the cluster."""
         pattern, found = re.compile(re.escape(name).replace(r"\.jsonl", r"(-[0-9a-f]{16})?\.jsonl")), []
         with contextlib.suppress(OSError):
-            for one in filter(pattern.fullmatch, os.listdir(self.folder) if self.folder else ()):
+            for one in filter(pattern.fullmatch, os.listdir(self.folder) if self._keeps(name) else ()):
                 with contextlib.suppress(OSError):
-                    found.append((os.path.getmtime(os.path.join(self.folder or "", one)), one))
+                    if self._may_read(one, name):
+                        found.append((os.path.getmtime(os.path.join(self.folder or "", one)), one))
         return next(filter(None, (self._read_file(one, kind) for _, one in sorted(found, reverse=True))), None)
 
     def _read_file(self, name: str, kind: str) -> Any:
@@ -85,13 +111,15 @@ class Cache:
 
     def ignore(self, name: str, error: Exception) -> None:
         """Counts and logs a file that cannot be used."""
+        if self._is_default:
+            return
         self.ignored += 1
         self.last_error = f"ignoring the cache file {os.path.join(self.folder or '', name)}: {error}; the next response replaces it"
         LOG.warning("muster: %s", self.last_error)
 
     def write(self, name: str, kind: str, document: Any) -> bool:
         """Writes a file. Returns False if that fails. Logs a failure only if the write before succeeded."""
-        if not self.folder:
+        if not self.folder or not self._keeps(name):
             return True
         unfinished = os.path.join(self.folder, f".{name}.{os.getpid()}.{secrets.token_hex(4)}")
         try:
@@ -100,11 +128,13 @@ class Cache:
                 file.write(pack(kind, document))
                 file.flush()
                 os.fsync(file.fileno())
-            os.replace(unfinished, os.path.join(self.folder, re.sub(r"\.jsonl$", f"-{self._cluster}.jsonl", name)))
+            os.replace(unfinished, os.path.join(self.folder, self._own_name(name)))
             self._sync_folder()
         except (OSError, ValueError) as error:
             with contextlib.suppress(OSError):
                 os.unlink(unfinished)
+            if self._is_default:
+                return False
             self.errors += 1
             self.last_error = (f"cannot write {name} in the cache folder {self.folder}: {error}; lists are kept in memory only. "
                                "Make the folder writable, free some space, or set cache_dir to another folder")

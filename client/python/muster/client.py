@@ -43,7 +43,7 @@ class Client:
             raise SettingError(f"{error}; see docs/clients/overview.md for the settings") from error
         self.clock = clock or Clock()
         self._rng = rng or random.Random()
-        self.cache = Cache(self.settings.cache_dir, self.settings.nodes)
+        self.cache = Cache.of(self.settings)
         self._transport = transport or RenewingTransport(self.settings)
         self._has_given_transport = bool(transport)
         self._token = Token(self.settings)

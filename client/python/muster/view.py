@@ -93,6 +93,8 @@ class View:
             return
         date = document.get("confirmed_at_ms")
         age = wall - date if isinstance(date, (int, float)) else -1
+        if age > cache.list_age_max_ms:
+            return
         self._stored, self._old, self.source = now - age if age >= 0 else None, age > OLD_MS, "disk"
         self.known, self.last_response, self._sorted, self.seen = endpoints, dict(endpoints), None, True
         tag = document.get("etag")

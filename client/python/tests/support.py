@@ -18,6 +18,7 @@ from muster.nodes import Nodes  # noqa: E402
 from muster.settings import Settings  # noqa: E402
 from muster.transport import Response  # noqa: E402
 
+os.environ["MUSTER_CACHE_DIR"] = "none"  # the nodes of these tests are not on loopback
 logging.getLogger("muster").setLevel(logging.CRITICAL)
 A, B, C = (f"http://192.0.2.{number}:1" for number in (1, 2, 3))  # addresses, so that no name is resolved
 

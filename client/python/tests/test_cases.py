@@ -6,6 +6,7 @@ import random
 import tempfile
 import time
 import unittest
+from unittest import mock
 
 from .support import DATA, ManualClock, Script, instance
 
@@ -337,6 +338,14 @@ class SharedCases(unittest.TestCase):
 
     def check_cache_names(self, case):
         self.assertEqual(file_name(case["service"]), case["file"])
+
+    def check_cache_places(self, case):
+        """`files` is the folder and the end of the names in it, or null if lists stay in memory."""
+        variables = {name: value for name, value in case.items() if name.isupper()}
+        given = {name: case[name] for name in ("nodes", "cache_dir", "token", "token_file") if name in case}
+        with mock.patch.dict(os.environ, variables, clear=True):
+            cache = Cache.of(Settings(**given))
+        self.assertEqual(cache.folder and f"{cache.folder}/*-{cache._cluster}", case["files"])
 
     def check_cache_contents(self, case):
         try:

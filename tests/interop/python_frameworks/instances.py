@@ -107,5 +107,5 @@ class InstancesTest(unittest.TestCase):
         found = [instance(f"{number:02}", address="127.0.0.1", port=port, secure_port=port, host_name=host_name)
                  for number, port in enumerate(ports)]
         settings = {"transport": Script(lambda *_: (200, {"instances": found})), "rng": FirstById(),
-                    "call_connect_timeout_ms": 1000 * PATIENCE_S, **settings}
+                    "call_connect_timeout_ms": 1000 * PATIENCE_S, "cache_dir": "none", **settings}
         return self.enterContext(muster.Client(nodes=[A], **settings))

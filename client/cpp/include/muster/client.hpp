@@ -58,7 +58,7 @@ struct Address {
 
 /// A client of one cluster. Create one, use it for all services, and close it at the end.
 ///
-/// It has one thread for all its requests, and another one for the disk if there is a `cache_dir`. All functions are
+/// It has one thread for all its requests, and another one for the disk if it has a cache folder. All functions are
 /// thread-safe, except for moving and destroying. Do not close or destroy a client in one of its callbacks. Functions
 /// that would have to wait there return an error, but `register_instance` returns at once, and `address` is empty.
 ///

@@ -15,8 +15,8 @@ struct Settings {
   std::vector<std::string> nodes = {};
   /// Determines the order of nodes for this client. If it is empty, 128 random bits.
   std::string client_id = {};
-  /// A folder in which lists survive a restart of the program. The default is $MUSTER_CACHE_DIR. If that is not set,
-  /// they are kept in memory only.
+  /// A folder in which lists survive a restart of the program, or "none". The default is $MUSTER_CACHE_DIR. If that is
+  /// not set, it is `muster` in the user's cache folder, unless all nodes are on loopback.
   std::string cache_dir = {};
   /// The token that authenticates the client, or a file that contains it. The file is read before each request.
   /// If both are empty, the client uses the environment variable MUSTER_TOKEN or MUSTER_TOKEN_FILE.

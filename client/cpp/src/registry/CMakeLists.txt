@@ -5,6 +5,7 @@ add_library(muster_client_registry OBJECT
   admin/stream.cpp
   cache.cpp
   cache_file.cpp
+  cache_place.cpp
   caller.cpp
   cancel.cpp
   checker.cpp

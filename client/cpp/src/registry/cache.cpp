@@ -25,9 +25,9 @@ Duration WriteSchedule::next() const {
 }
 
 Cache::Cache(boost::asio::io_context& loop, const Settings& settings, const Environment& environment)
-    : loop_(loop), settings_(settings), folder_(settings.cache_dir), environment_(environment) {
-  if (folder_.empty()) return;
-  clean_cache(folder_);
+    : loop_(loop), settings_(settings), place_(cache_place(settings)), environment_(environment) {
+  if (place_.folder.empty()) return;
+  clean_cache(place_.folder);
   disk_.emplace(1);
 }
 
@@ -47,7 +47,7 @@ boost::asio::awaitable<void> Cache::on_disk(std::function<void()> work) {
 }
 
 std::shared_ptr<const Json> Cache::read_now(const std::string& name, const std::string& kind) {
-  if (!disk_) return nullptr;
+  if (!keeps(name)) return nullptr;
   std::map<std::string, std::string> damaged;
   auto document = newest(name, kind, damaged);
   for (const auto& [file, why] : damaged) ignore(file, why);
@@ -55,7 +55,7 @@ std::shared_ptr<const Json> Cache::read_now(const std::string& name, const std::
 }
 
 boost::asio::awaitable<std::shared_ptr<const Json>> Cache::read(std::string name, std::string kind) {
-  if (!disk_) co_return nullptr;
+  if (!keeps(name)) co_return nullptr;
   std::map<std::string, std::string> damaged;
   std::shared_ptr<const Json> document;
   std::function<void()> work = [&] { document = newest(name, kind, damaged); };
@@ -66,7 +66,7 @@ boost::asio::awaitable<std::shared_ptr<const Json>> Cache::read(std::string name
 
 std::shared_ptr<const Json> Cache::newest(const std::string& name, const std::string& kind,
                                           std::map<std::string, std::string>& damaged) const {
-  for (const std::string& file : files_of_all_clusters(folder_, name)) {
+  for (const std::string& file : candidates(name)) {
     const auto document = read_cache_file(path(file), kind);
     if (!document) {
       damaged[file] = document.error().message;
@@ -77,18 +77,28 @@ std::shared_ptr<const Json> Cache::newest(const std::string& name, const std::st
   return nullptr;
 }
 
+std::vector<std::string> Cache::candidates(const std::string& name) const {
+  if (!place_.is_default) return files_of_all_clusters(place_.folder, name);
+  const std::string own = with_suffix(name, place_.suffix);
+  if (!belongs_to_this_user(path(own))) return {};
+  return {own};
+}
+
+Duration Cache::list_age_max() const {
+  return place_.is_default ? Duration(std::chrono::days(1)) : Duration::max();
+}
+
 void Cache::ignore(const std::string& name, const std::string& why) {
+  if (place_.is_default) return;
   ++ignored_;
   last_error_ = "ignoring the cache file " + path(name) + ": " + why + "; the next response replaces it";
   environment_.log(last_error_);
 }
 
 boost::asio::awaitable<bool> Cache::write(std::string name, std::string kind, std::string document) {
-  if (!disk_) co_return true;
+  if (!keeps(name)) co_return true;
   Result<void> written;
-  std::function<void()> work = [&] {
-    written = write_cache_file(folder_, name, kind, document, cluster_suffix(settings_.nodes));
-  };
+  std::function<void()> work = [&] { written = write_cache_file(place_.folder, name, kind, document, place_.suffix); };
   co_await on_disk(work);
   const bool first = !failing_;
   failing_ = !written;
@@ -96,9 +106,10 @@ boost::asio::awaitable<bool> Cache::write(std::string name, std::string kind, st
     ++writes_;
     co_return true;
   }
+  if (place_.is_default) co_return false;
   ++errors_;
   last_error_ =
-      "cannot write " + name + " in the cache folder " + folder_ + ": " + written.error().message +
+      "cannot write " + name + " in the cache folder " + place_.folder + ": " + written.error().message +
       "; lists are kept in memory only. Make the folder writable, free some space, or set cache_dir to another "
       "folder";
   if (first) environment_.log(last_error_);

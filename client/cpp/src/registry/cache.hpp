@@ -8,8 +8,10 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "client/cpp/src/registry/cache_file.hpp"
+#include "client/cpp/src/registry/cache_place.hpp"
 #include "client/cpp/src/registry/environment.hpp"
 #include "muster/client.hpp"
 
@@ -29,6 +31,7 @@ class WriteSchedule {
 };
 
 /// Reads and writes the files in the cache folder, so that lists survive a restart. Without a folder it does nothing.
+/// It reports no failures of the default folder.
 /// The disk may be slow, so a thread of its own waits for it. All functions are for the client's thread.
 class Cache {
  public:
@@ -42,6 +45,9 @@ class Cache {
   /// Replaces a file and returns whether that succeeded. Only the first failure in a row is logged.
   boost::asio::awaitable<bool> write(std::string name, std::string kind, std::string document);
 
+  /// Returns the age above which a list from disk is not used.
+  Duration list_age_max() const;
+
   /// Counts and logs a file that is not used.
   void ignore(const std::string& name, const std::string& why);
 
@@ -52,11 +58,14 @@ class Cache {
   /// Any thread may call it. `damaged` gets the names of the files that cannot be read, with the reasons.
   std::shared_ptr<const Json> newest(const std::string& name, const std::string& kind,
                                      std::map<std::string, std::string>& damaged) const;
-  std::string path(const std::string& name) const { return folder_ + "/" + name; }
+  bool keeps(const std::string& name) const { return disk_ && !(place_.is_default && name == nodes_file); }
+  /// Returns the files that may have the document, the best first.
+  std::vector<std::string> candidates(const std::string& name) const;
+  std::string path(const std::string& name) const { return place_.folder + "/" + name; }
 
   boost::asio::io_context& loop_;
   const Settings& settings_;
-  const std::string folder_;
+  const CachePlace place_;
   const Environment& environment_;
   std::uint64_t writes_ = 0;
   std::uint64_t errors_ = 0;

@@ -94,11 +94,16 @@ std::string cache_name(std::string_view service) {
   return "service-" + slug + "-" + sha256(service).substr(0, 16) + ".jsonl";
 }
 
-std::string cluster_suffix(std::vector<std::string> nodes) {
+std::string cluster_suffix(std::vector<std::string> nodes, std::string_view more) {
   std::sort(nodes.begin(), nodes.end());
   std::string joined;
   for (const std::string& node : nodes) joined.append(joined.empty() ? "" : " ").append(node);
-  return std::string("-").append(sha256(joined), 0, hash_digits);
+  return std::string("-").append(sha256(joined.append(more)), 0, hash_digits);
+}
+
+std::string with_suffix(const std::string& name, const std::string& suffix) {
+  const std::filesystem::path plain(name);
+  return plain.stem().string() + suffix + plain.extension().string();
 }
 
 std::vector<std::string> files_of_all_clusters(const std::string& folder, const std::string& name) {
@@ -158,8 +163,7 @@ Result<std::shared_ptr<const Json>> read_cache_file(const std::string& path, std
 
 Result<void> write_cache_file(const std::string& folder, const std::string& name, std::string_view kind,
                               std::string_view document, const std::string& suffix) {
-  const std::filesystem::path plain(name);
-  const std::string path = folder + "/" + plain.stem().string() + suffix + plain.extension().string();
+  const std::string path = folder + "/" + with_suffix(name, suffix);
   const auto content = packed(kind, document);
   if (!content) return content.error();
   if (auto created = create_folder(folder); !created) return created;

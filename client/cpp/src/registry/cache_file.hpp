@@ -17,8 +17,11 @@ inline constexpr std::string_view nodes_file = "nodes.jsonl";
 /// Returns the name of the file for a service, whose name must be in lower case.
 std::string cache_name(std::string_view service);
 
-/// Returns what the files of a client with these configured nodes have before their extension.
-std::string cluster_suffix(std::vector<std::string> nodes);
+/// Returns what the files of a client with these configured nodes have before their extension. `more` is hashed too.
+std::string cluster_suffix(std::vector<std::string> nodes, std::string_view more = "");
+
+/// Returns the name with the suffix before its extension.
+std::string with_suffix(const std::string& name, const std::string& suffix);
 
 /// Returns the files that have this name, with the suffix of any cluster or none. The last modified comes first.
 std::vector<std::string> files_of_all_clusters(const std::string& folder, const std::string& name);

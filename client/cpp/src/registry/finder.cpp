@@ -53,7 +53,7 @@ boost::asio::awaitable<void> Finder::open() {
   const std::string name = cache_name(service());
   const auto document = co_await engine_.cache.read(name, service_kind);
   if (view_.has_list()) co_return;  // a stream has sent one meanwhile
-  if (!document) co_return;
+  if (!document || is_older(*document, engine_.cache.list_age_max(), environment_.wall_ms())) co_return;
   const auto loaded = view_.load(*document, environment_.now(), environment_.wall_ms());
   if (loaded) {
     front_->publish(view_.publish());

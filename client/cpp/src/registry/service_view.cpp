@@ -24,6 +24,10 @@ std::optional<Duration> age_of(const Json& confirmed_at_ms, std::int64_t wall_ms
 
 }  // namespace
 
+bool is_older(const Json& document, Duration age, std::int64_t wall_ms) {
+  return age_of(member(document, "confirmed_at_ms"), wall_ms) > age;
+}
+
 List Published::list(Duration now) const {
   std::optional<Duration> age;
   Freshness freshness = Freshness::never;

@@ -10,6 +10,9 @@
 
 namespace muster::registry {
 
+/// Returns whether the list in a cache file is known to be older than this.
+bool is_older(const Json& document, Duration age, std::int64_t wall_ms);
+
 /// What a program sees of a service. It never changes, and any thread may read it.
 struct Published {
   std::shared_ptr<const List::Content> content;

@@ -3,11 +3,14 @@
 #include <sys/stat.h>
 
 #include <catch2/catch.hpp>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <nlohmann/json.hpp>
+#include <optional>
 
 #include "client/cpp/src/registry/cache_file.hpp"
+#include "client/cpp/src/registry/cache_place.hpp"
 #include "client/cpp/tests/registry/cases.hpp"
 #include "client/cpp/tests/registry/folder.hpp"
 
@@ -15,9 +18,41 @@ namespace muster::registry::testing {
 
 namespace fs = std::filesystem;
 
+namespace {
+
+/// Sets an environment variable while it exists.
+class Variable {
+ public:
+  Variable(const char* name, const std::string& value) : name_(name) {
+    if (const char* before = std::getenv(name)) before_ = before;
+    ::setenv(name, value.c_str(), 1);
+  }
+  ~Variable() { before_ ? ::setenv(name_, before_->c_str(), 1) : ::unsetenv(name_); }
+  Variable(const Variable&) = delete;
+  Variable& operator=(const Variable&) = delete;
+
+ private:
+  const char* name_;
+  std::optional<std::string> before_;
+};
+
+}  // namespace
+
 TEST_CASE("cache_names: the file of a service") {
   each_case("cache_names", [](const Case& one, double) {
     CHECK(cache_name(one.at("service").get<std::string>()) == one.at("file").get<std::string>());
+  });
+}
+
+TEST_CASE("cache_places: the folder and the cluster of a client") {
+  each_case("cache_places", [](const Case& one, double) {
+    const Variable home("HOME", one.value("HOME", ""));
+    const Variable caches("XDG_CACHE_HOME", one.value("XDG_CACHE_HOME", ""));
+    const CachePlace place = cache_place({.nodes = one.at("nodes").get<std::vector<std::string>>(),
+                                          .cache_dir = one.value("cache_dir", ""),
+                                          .token = one.value("token", ""),
+                                          .token_file = one.value("token_file", "")});
+    CHECK((place.folder.empty() ? Case() : Case(place.folder + "/*" + place.suffix)) == one.at("files"));
   });
 }
 

@@ -35,12 +35,17 @@ Environment environment_of(World& world) {
   return made;
 }
 
+Settings without_default_folder(Settings settings) {
+  if (settings.cache_dir.empty()) settings.cache_dir = "none";
+  return settings;
+}
+
 }  // namespace
 
 World::World(Settings settings, Respond respond)
-    : engine(std::move(settings), environment_of(*this), [&](boost::asio::io_context&, const Settings&) {
-        return std::make_unique<FakeTransport>(*this, respond);
-      }) {}
+    : engine(
+          without_default_folder(std::move(settings)), environment_of(*this),
+          [&](boost::asio::io_context&, const Settings&) { return std::make_unique<FakeTransport>(*this, respond); }) {}
 
 Settings two_nodes() {
   Settings settings;

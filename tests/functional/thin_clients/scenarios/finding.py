@@ -5,6 +5,7 @@ import itertools
 import os
 import stat
 import time
+from pathlib import Path
 
 import cluster
 import namespaces
@@ -265,6 +266,123 @@ class Files(Scenario):
         self.assertEqual(agent.ids("there"), ["i0", "i1"])
         self.soon(lambda: self.assertGreaterEqual(agent.ask("stats")["cache_errors"], 1))
         self.soon(lambda: self.assertIn(f"in the cache folder {self.cache}: ", "\n".join(agent.log)), "the warning")
+
+
+class DefaultFolder(Scenario):
+    """Goal: a client without `cache_dir` keeps its lists in the user's cache folder, for itself alone, and never complains.
+    Method: agents get a home in the test's folder, and a file /etc/hosts in which two names lead to loopback."""
+
+    def setUp(self):
+        super().setUp()
+        self.home = Path(self.folder, "home")
+        self.home.mkdir()
+        self.lists = self.home / ".cache" / "muster"
+        self.hosts = Path(self.folder, "hosts")
+        self.hosts.write_text("127.0.0.1 east.test west.test\n", encoding="utf-8")
+        self.registry = self.stand_in(orders=some(2))
+        self.east, self.west = (f"http://{name}.test:{self.registry.port}" for name in ("east", "west"))
+
+    def start(self, *nodes, read_only=False, **variables):
+        script = 'mount --bind "$0" /etc/hosts && ' + 'mount --bind -o ro "$HOME" "$HOME" && ' * read_only
+        return self.agent(
+            *nodes or [self.east], wrapper=[*namespaces.unshare("--mount"), "sh", "-c", script + 'exec "$@"', self.hosts],
+            environment={"HOME": str(self.home), "XDG_CACHE_HOME": "", **variables})
+
+    def use(self, *nodes, **variables):
+        """Runs a program that finds the service at the registry."""
+        agent = self.start(*nodes, **variables)
+        self.soon_equal(lambda: agent.ids("orders"), ["i0", "i1"])
+        agent.ask("exit")
+        self.assertEqual(agent.end(), 0)
+
+    def restarted(self, *nodes, read_only=False, **variables):
+        """Returns what a program finds that starts while the registry is down."""
+        self.registry.stop()
+        agent = self.start(*nodes, read_only=read_only, **variables)
+        found = agent.ids("orders")
+        self.has_no_complaint(agent)
+        return found
+
+    def has_no_complaint(self, agent):
+        stats = agent.ask("stats")
+        self.assertEqual((stats["cache_errors"], stats["cache_ignored"]), (0, 0))
+        agent.ask("exit")
+        self.assertEqual(agent.end(), 0)
+        for reader in agent.readers:
+            reader.join()
+        self.assertNotIn("cache", "\n".join(agent.log))
+
+    def only_file(self):
+        file, = self.lists.iterdir()
+        return file
+
+    def make_older(self, age_ms):
+        document = unpacked(self.only_file(), "service")
+        self.only_file().write_bytes(packed("service", {**document, "confirmed_at_ms": int(time.time() * 1000) - age_ms}))
+
+    def test_a_program_restarts_while_the_registry_is_down(self):
+        self.use(MUSTER_TOKEN="secret")
+        self.assertEqual([stat.S_IMODE(one.stat().st_mode) for one in (self.lists, self.only_file())], [0o700, 0o600])
+        self.assertNotIn("secret", self.only_file().read_text(encoding="utf-8"))
+        self.assertEqual(self.restarted(MUSTER_TOKEN="secret"), ["i0", "i1"])
+
+    def test_a_cluster_with_a_node_in_common_gets_no_list(self):
+        self.use(self.east, self.west)
+        self.assertEqual(self.restarted(self.east), [])
+        self.assertEqual(self.restarted(self.west, self.east), ["i0", "i1"])
+
+    def test_a_program_with_another_token_gets_no_list(self):
+        self.use(MUSTER_TOKEN="one")
+        self.assertEqual([self.restarted(MUSTER_TOKEN=token) for token in ("two", "", "one")], [[], [], ["i0", "i1"]])
+
+    def test_the_lists_outlast_the_rotation_of_a_token_file(self):
+        token = Path(self.folder, "token")
+        token.write_text("one", encoding="utf-8")
+        self.use(MUSTER_TOKEN_FILE=str(token))
+        token.write_text("two", encoding="utf-8")
+        self.assertEqual(self.restarted(MUSTER_TOKEN_FILE=str(token)), ["i0", "i1"])
+
+    def test_a_file_of_another_user_is_not_read(self):
+        """As when several users have the home /tmp."""
+        if os.geteuid() != 0:
+            self.skipTest("only root can give a file away")
+        self.use()
+        self.only_file().chmod(0o644)
+        os.chown(self.only_file(), 12345, 12345)
+        self.assertEqual(self.restarted(), [])
+
+    def test_a_list_is_used_for_a_day_and_in_a_named_folder_for_longer(self):
+        self.use()
+        self.make_older(23 * HOUR_MS)
+        self.assertEqual(self.restarted(), ["i0", "i1"])
+        self.make_older(25 * HOUR_MS)
+        self.assertEqual(self.restarted(), [])
+        self.assertEqual(self.restarted(MUSTER_CACHE_DIR=str(self.lists)), ["i0", "i1"])
+
+    def test_discovered_nodes_are_forgotten_since_the_name_may_lead_to_another_cluster_next_time(self):
+        self.registry.nodes = [self.east, self.west]
+        agent = self.start()
+        self.assertEqual(agent.ids("orders"), ["i0", "i1"])
+        self.soon(lambda: self.assertIn(self.west, agent.ask("nodes")["nodes"]))
+        self.has_no_complaint(agent)
+        self.assertEqual(self.start().ask("nodes")["nodes"], [self.east])
+        self.assertRegex(self.only_file().name, "^service-orders-")
+
+    def test_a_read_only_home_and_a_damaged_file_are_no_errors(self):
+        agent = self.start(read_only=True)
+        self.assertEqual(agent.ids("orders"), ["i0", "i1"])
+        self.some_polls(agent)
+        self.has_no_complaint(agent)
+        self.assertEqual(list(self.home.iterdir()), [])
+        self.use()
+        self.assertEqual(self.restarted(read_only=True), ["i0", "i1"])
+        self.only_file().write_bytes(b"half")
+        self.assertEqual(self.restarted(), [])
+
+    def test_loopback_and_none_leave_no_file(self):
+        self.use(self.registry.url)
+        self.use(MUSTER_CACHE_DIR="none")
+        self.assertEqual((list(self.home.iterdir()), Path("none").exists()), ([], False))
 
 
 class DiscoveredNodes(Scenario):
