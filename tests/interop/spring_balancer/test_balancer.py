@@ -35,8 +35,8 @@ NO_RETRY = ("muster.balancer.enabled=true", "spring.cloud.loadbalancer.retry.ena
 def recommended_settings():
     page = (ROOT / "docs/clients/spring.md").read_text(encoding="utf-8")
     (block,) = (one for one in re.findall(r"(?s)```properties\n(.*?)```", page) if "muster.balancer.enabled" in one)
-    block = re.sub(r"(?m)^(muster\.cache-dir=).*", r"\1cache", block)  # in the caller's temporary folder
-    return [line for line in block.splitlines() if not line.startswith("#")]
+    on_disk = "muster.cache-dir=cache"  # in the caller's temporary folder, since nodes on loopback get no default
+    return [on_disk, *(line for line in block.splitlines() if not line.startswith("#"))]
 
 
 def failures(results):

@@ -41,6 +41,7 @@ final class CacheFolder {
 
   private static final Log LOG = LogFactory.getLog(CacheFolder.class);
   private static final int FORMAT = 1;
+  private static final Duration DEFAULT_AGE_MAX = Duration.ofDays(1);
   private static final int SLUG_BYTES = 60;
   private static final int HASH_DIGITS = 16;
   private static final String STEM = "(vip-[a-z0-9._-]*-[0-9a-f]{16}|services|stream)";
@@ -69,30 +70,38 @@ final class CacheFolder {
 
   private final Path folder;
   private final Supplier<List<String>> nodes;
+  private final Supplier<String> credential;
   private final boolean isPosix;
 
   /** {@code nodes} gives the URLs of the configured nodes, without credentials. */
   CacheFolder(Path folder, Supplier<List<String>> nodes) {
+    this(folder, nodes, null);
+  }
+
+  /** {@code credential} is for the default folder alone, and else null. */
+  CacheFolder(Path folder, Supplier<List<String>> nodes, Supplier<String> credential) {
     this.folder = folder;
     this.nodes = nodes;
+    this.credential = credential;
     isPosix = folder.getFileSystem().supportedFileAttributeViews().contains("posix");
   }
 
   /** Returns the content of the newest file that is whole, and names a configured node. Logs those that are damaged. */
   <T> Optional<T> read(Name name, Parser<T> parser) {
     List<String> configured = nodes.get();
-    Map<Path, Long> dates = files(Pattern.compile(Pattern.quote(name.stem()) + CLUSTER_AND_SUFFIX)).stream()
-        .collect(Collectors.toMap(file -> file, file -> file.toFile().lastModified()));
-    for (Path file : dates.keySet().stream().sorted(Comparator.comparing(dates::get).reversed()).toList()) {
+    for (Path file : candidates(name, configured)) {
       try {
         JsonNode document = unpack(file, name.kind());
+        if (isDefault() && ageMs(document) > DEFAULT_AGE_MAX.toMillis()) {
+          continue;
+        }
         for (JsonNode node : document.required("nodes")) {
           if (configured.contains(node.asText())) {
             return Optional.of(parser.parse(document));
           }
         }
       } catch (IOException | RuntimeException failure) {
-        LOG.warn("Ignoring the cache file " + file + ": " + failure.getMessage() + ". The next list replaces it");
+        warn("Ignoring the cache file " + file + ": " + failure.getMessage() + ". The next list replaces it");
       }
     }
     return Optional.empty();
@@ -117,8 +126,7 @@ final class CacheFolder {
         }
         file.force(true);
       }
-      Files.move(unfinished, folder.resolve(name.stem() + "-" + shortHash(String.join(" ", configured)) + ".jsonl"),
-          StandardCopyOption.ATOMIC_MOVE);
+      Files.move(unfinished, ownFile(name, configured), StandardCopyOption.ATOMIC_MOVE);
     } finally {
       Files.deleteIfExists(unfinished);
     }
@@ -136,9 +144,43 @@ final class CacheFolder {
         .filter(file -> file.lastModified() < nowMs - age.toMillis()).forEach(file -> file.delete()));
   }
 
+  /** Nobody has asked for the default folder, so its failures are no warnings. */
+  void warn(String failure) {
+    if (isDefault()) {
+      LOG.debug(failure);
+    } else {
+      LOG.warn(failure);
+    }
+  }
+
+  /** How long ago the registry confirmed the content of a file. */
+  static long ageMs(JsonNode document) {
+    return System.currentTimeMillis() - document.path("confirmed_at_ms").longValue();
+  }
+
   @Override
   public String toString() {
     return folder.toString();
+  }
+
+  private boolean isDefault() {
+    return credential != null;
+  }
+
+  private Path ownFile(Name name, List<String> configured) {
+    String cluster = configured.stream().sorted().collect(Collectors.joining(" "));
+    return folder.resolve(name.stem() + "-" + shortHash(isDefault() ? cluster + "\n" + credential.get() : cluster)
+        + ".jsonl");
+  }
+
+  /** The files that may have the content, the best first. */
+  private List<Path> candidates(Name name, List<String> configured) {
+    if (isDefault()) {
+      return Stream.of(ownFile(name, configured)).filter(DefaultFolder::belongsToThisUser).toList();
+    }
+    Map<Path, Long> dates = files(Pattern.compile(Pattern.quote(name.stem()) + CLUSTER_AND_SUFFIX)).stream()
+        .collect(Collectors.toMap(file -> file, file -> file.toFile().lastModified()));
+    return dates.keySet().stream().sorted(Comparator.comparing(dates::get).reversed()).toList();
   }
 
   private List<Path> files(Pattern pattern) {

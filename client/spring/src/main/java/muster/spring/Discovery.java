@@ -16,7 +16,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import muster.spring.Nodes.Node;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.discovery.event.HeartbeatEvent;
 import org.springframework.context.ApplicationEventPublisher;
@@ -57,7 +56,7 @@ final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoClosea
     watchOnly = settings.watchOnly() && !config.shouldFetchRegistry() && appliesWith(config);
     boolean onlyUp = config.shouldFilterOnlyUpInstances();
     CacheFolder folder = settings.cacheDir() == null ? null
-        : new CacheFolder(settings.cacheDir(), () -> nodes.list().stream().map(Node::root).distinct().toList());
+        : new CacheFolder(settings.cacheDir(), nodes::roots, settings.isDefaultDir() ? nodes::credential : null);
     lists = new InstanceLists(onlyUp, emptyCaches);
     disk = new DiskCache(folder, lists, services, this::changed);
     watcher = new InstanceWatcher(nodes, watchOnly, lists, disk, this::changed);

@@ -1,6 +1,5 @@
 package muster.spring;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.netflix.appinfo.InstanceInfo;
@@ -128,7 +127,8 @@ final class DiskCache implements AutoCloseable {
   String restoreCursor() {
     AtomicReference<String> stored = new AtomicReference<>();
     if (folder != null) {
-      submit(() -> folder.read(Name.STREAM, document -> document).filter(document -> ageMs(document) <= OLD_MS)
+      submit(() -> folder.read(Name.STREAM, document -> document)
+          .filter(document -> CacheFolder.ageMs(document) <= OLD_MS)
           .map(document -> document.path("cursor").asText()).filter(text -> text.matches("[!-~]{1,4000}"))
           .ifPresent(stored::set)).join();
     }
@@ -261,14 +261,10 @@ final class DiskCache implements AutoCloseable {
       failure = another;
     }
     if (failure != null && failures == 0) {
-      LOG.warn("Cannot write to the cache folder " + folder + ", so lists are kept in memory only: " + failure
+      folder.warn("Cannot write to the cache folder " + folder + ", so lists are kept in memory only: " + failure
           + ". Make the folder writable, free some space, or set " + Settings.CACHE_DIR + " to another folder");
     }
     failures = failure == null ? 0 : failures + 1;
-  }
-
-  private static long ageMs(JsonNode document) {
-    return System.currentTimeMillis() - document.path("confirmed_at_ms").longValue();
   }
 
   private static ObjectNode encodeVip(String key, List<ServiceInstance> list) throws IOException {

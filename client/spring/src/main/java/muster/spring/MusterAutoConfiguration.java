@@ -56,7 +56,7 @@ public class MusterAutoConfiguration {
       Environment environment) {
     EurekaInstanceConfig own = instance.getIfUnique();
     Nodes nodes = new Nodes(config, tls.getIfUnique(), own == null ? null : own.getAppname());
-    Settings settings = Settings.of(environment);
+    Settings settings = Settings.of(environment, nodes::roots);
     Discovery discovery = new Discovery(config, settings, nodes, publisher, caches::changed);
     LogFactory.getLog(MusterAutoConfiguration.class).info("muster's starter has "
         + (settings.cacheDir() == null ? "no cache folder" : "the cache folder " + settings.cacheDir().toAbsolutePath())

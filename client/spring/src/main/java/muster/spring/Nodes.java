@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.apache.hc.client5.http.classic.methods.HttpGet;
 import org.apache.hc.client5.http.config.ConnectionConfig;
 import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
@@ -97,6 +98,17 @@ final class Nodes {
       shuffled.forEach(url -> Node.of(url).filter(node -> !nodes.contains(node)).ifPresent(nodes::add));
     }
     return nodes;
+  }
+
+  /** The URLs of the nodes, without credentials. */
+  List<String> roots() {
+    return list().stream().map(Node::root).distinct().toList();
+  }
+
+  /** A text that differs between programs with different tokens. */
+  String credential() {
+    return list().stream().map(Node::authorization).filter(Objects::nonNull).distinct().sorted()
+        .collect(Collectors.joining(" "));
   }
 
   ClassicHttpResponse send(HttpGet request) throws IOException {

@@ -1,6 +1,8 @@
 package muster.spring;
 
 import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Supplier;
 import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
@@ -11,16 +13,26 @@ import org.springframework.util.StringUtils;
  *
  * @param watchOnly whether the starter supplies all lists, and Eureka's client fetches none
  * @param cacheDir the folder in which lists survive a restart, or null
+ * @param isDefaultDir whether the program has named no folder
  */
-record Settings(boolean watchOnly, Path cacheDir) {
+record Settings(boolean watchOnly, Path cacheDir, boolean isDefaultDir) {
   static final String ENABLED = "muster.watch.enabled";
   static final String WATCH_ONLY = "muster.watch.only";
   /** Spring also finds this one in the environment variable MUSTER_CACHE_DIR. */
   static final String CACHE_DIR = "muster.cache-dir";
 
-  static Settings of(Environment properties) {
+  Settings(boolean watchOnly, Path cacheDir) {
+    this(watchOnly, cacheDir, false);
+  }
+
+  /** {@code nodes} gives the URLs of the configured nodes, without credentials. */
+  static Settings of(Environment properties, Supplier<List<String>> nodes) {
     String folder = properties.getProperty(CACHE_DIR);
-    return new Settings(isWatchOnly(properties), StringUtils.hasText(folder) ? Path.of(folder) : null);
+    if (folder == null) {
+      return new Settings(isWatchOnly(properties), DefaultFolder.of(properties, nodes).orElse(null), true);
+    }
+    boolean isOff = !StringUtils.hasText(folder) || folder.equals("none");
+    return new Settings(isWatchOnly(properties), isOff ? null : Path.of(folder));
   }
 
   static boolean isWatchOnly(Environment properties) {

@@ -124,9 +124,9 @@ class MusterAutoConfigurationTest {
     String name = StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME;
     environment.getPropertySources()
         .replace(name, new SystemEnvironmentPropertySource(name, Map.of("MUSTER_CACHE_DIR", "lists")));
-    assertThat(Settings.of(environment)).isEqualTo(new Settings(false, Path.of("lists")));
+    assertThat(Settings.of(environment, List::of)).isEqualTo(new Settings(false, Path.of("lists")));
     environment.getPropertySources().addFirst(new MapPropertySource("own", Map.of("muster.cache-dir", "")));
-    assertThat(Settings.of(environment)).isEqualTo(new Settings(false, null));
+    assertThat(Settings.of(environment, List::of)).isEqualTo(new Settings(false, null));
   }
 
   @Test

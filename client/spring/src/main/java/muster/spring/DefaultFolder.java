@@ -1,0 +1,46 @@
+package muster.spring;
+
+import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.UserPrincipal;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.springframework.core.env.PropertyResolver;
+
+/** Finds the default cache folder. "The default folder" in client/CONTRACT.md has the rules. */
+final class DefaultFolder {
+  private static final Pattern LOOPBACK = Pattern.compile("(?i)https?://"
+      + "(([^/]*\\.)?localhost\\.?|127(\\.[0-9]+)+|0\\.0\\.0\\.0|\\[([0:]+1?|::ffff:127\\..*)])(:[0-9]+)?(/.*)?");
+
+  private DefaultFolder() {}
+
+  /** Empty if a program with these nodes gets no folder by default. */
+  static Optional<Path> of(PropertyResolver variables, Supplier<List<String>> nodes) {
+    try {
+      if (nodes.get().stream().allMatch(LOOPBACK.asMatchPredicate())) {
+        return Optional.empty();
+      }
+      String given = variables.getProperty("XDG_CACHE_HOME", "");
+      Path caches = given.isEmpty() ? Path.of(variables.getProperty("HOME", ""), ".cache") : Path.of(given);
+      return Optional.of(caches.resolve("muster")).filter(Path::isAbsolute);
+    } catch (IllegalArgumentException wrongUrlOrPath) { // must not stop the program's start
+      return Optional.empty();
+    }
+  }
+
+  /** False if there is no such file, too. A container's user often has no name, but owns its process. */
+  static boolean belongsToThisUser(Path file) {
+    try {
+      UserPrincipal owner = Files.getOwner(file, NOFOLLOW_LINKS);
+      return owner.getName().equals(System.getProperty("user.name"))
+          || owner.equals(Files.getOwner(Path.of("/proc/self")));
+    } catch (IOException | UnsupportedOperationException unknown) {
+      return false;
+    }
+  }
+}
