@@ -9,7 +9,7 @@ LOOK_SECONDS = 0.02
 
 
 def main(node: str, *services: str) -> None:
-    client = muster.Client(nodes=[node])
+    client = muster.Client(nodes=[node], cache_dir="none")
     before: set[str] = set()
     while True:
         listed = {one.id for service in services for one in client.find(service).up}

@@ -32,7 +32,7 @@ func idForOrder(urls []string) string {
 
 // connect leaves all time limits at their defaults.
 func (nodes musterNodes) connect(watch bool) *muster.Client {
-	config := muster.Config{NoWatch: !watch}
+	config := muster.Config{NoWatch: !watch, CacheDir: "none"}
 	for _, node := range nodes {
 		config.Nodes = append(config.Nodes, "http://"+node)
 	}
