@@ -52,7 +52,7 @@ void run_until_signal(MainLoop& loop, News& news) {
   });
   while (!stopping) loop.turn();
   loop.hand_over();
-  log_info("stopping; the copies stay until their leases end");
+  log_info("stopping; the copies stay until their leases end, unless you repeat the command with --remove");
 }
 
 int run_link(const Options& options) {

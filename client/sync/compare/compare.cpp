@@ -44,7 +44,7 @@ std::string protocol_of(const Entry& entry) {
 class Comparison {
  public:
   Comparison(Side side, const std::string& service, const ServiceState& state, const Surroundings& around)
-      : side_(side), state_(state), around_(around), here_(state.items[side]) {
+      : side_(side), state_(state), around_(around), here_(state.items[side]), lease_s_(around.link.lease_s[side]) {
     const std::string scope = model::service_key(around.scope);
     in_scope_ = service.starts_with(scope);
     service_ = in_scope_ ? service.substr(scope.size()) : service;
@@ -104,7 +104,7 @@ class Comparison {
     plan_.kept.push_back(key);
     if (!around_.link.keeps_stale) return;
     if (const auto next = next_stale_form(copy.entry, state_.outdated.muster.contains(key), around_.stale_marks_stand))
-      add({Write::Kind::replace, key, registration_of(*next, copy.ip, around_.link.lease_s)}, *next, key);
+      add({Write::Kind::replace, key, registration_of(*next, copy.ip, lease_s_)}, *next, key);
   }
 
   bool was_heard_of(const Item& item) const { return state_.heard.contains(address_of(item.entry)); }
@@ -133,7 +133,7 @@ class Comparison {
     if (barred_.contains(copy.entry.service)) return;
     // Until the service's own instances are back, a reserve that may be dead would get all calls.
     if (side_ == Side::muster && around_.awaits_originals && copy.entry.metadata.contains(reserve_key)) return;
-    auto value = side_ == Side::muster ? registration_of(copy.entry, copy.ip, around_.link.lease_s) : copy.value;
+    auto value = side_ == Side::muster ? registration_of(copy.entry, copy.ip, lease_s_) : copy.value;
     add({Write::Kind::create, key, std::move(value)}, copy.entry, key, /*restores=*/true);
   }
 
@@ -318,6 +318,10 @@ class Comparison {
     return item && item->own && model::service_key(item->entry.service) == service_;
   }
 
+  bool needs_lease(const Item& copy) const {
+    return copy.ending || (copy.lease_s != lease_s_ && !state_.asked_for_lease.contains(copy.entry.id));
+  }
+
   void import_entry(const std::string& source, const Entry& entry) {
     const auto there = here_.find(entry.id);
     const bool exists = there != here_.end();
@@ -328,7 +332,8 @@ class Comparison {
       return;
     }
     wanted_.insert(entry.id);
-    if (exists && is_registered_as(there->second, entry) && there->second.ip == ip && !there->second.ending) return;
+    if (exists && is_registered_as(there->second, entry) && there->second.ip == ip && !needs_lease(there->second))
+      return;
     if (std::string excess = around_.limits == nullptr ? "" : excess_of(entry, *around_.limits); !excess.empty()) {
       plan_.skipped[source] = std::move(excess);
       return;
@@ -337,10 +342,10 @@ class Comparison {
     if (pods_ && exists && there->second.entry.up != entry.up && around_.refusals != nullptr &&
         around_.refusals->contains(entry.id)) {
       const Entry copy = with_status_of(entry, there->second.entry);
-      return add({Write::Kind::replace, entry.id, registration_of(copy, ip, around_.link.lease_s)}, entry, source);
+      return add({Write::Kind::replace, entry.id, registration_of(copy, ip, lease_s_)}, entry, source);
     }
     const auto kind = exists ? Write::Kind::replace : Write::Kind::create;
-    add({kind, entry.id, registration_of(entry, ip, around_.link.lease_s)}, entry, source);
+    add({kind, entry.id, registration_of(entry, ip, lease_s_)}, entry, source);
   }
 
   void export_entry(const std::string& source, const Entry& entry) {
@@ -408,6 +413,7 @@ class Comparison {
   const ServiceState& state_;
   const Surroundings& around_;
   const Items& here_;
+  unsigned lease_s_;
   std::set<std::string> taken_;                ///< addresses of the originals here
   std::set<std::string> dead_;                 ///< and of those that give way to a live one
   std::map<std::string, std::string> copied_;  ///< the protocols of copies, by id

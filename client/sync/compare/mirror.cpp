@@ -396,7 +396,7 @@ std::vector<Step> Mirror::pace(Side side, const std::string& service, std::vecto
   Service& known = services_.at(service);
   Pacer::Pauses pauses;
   // In muster, a copy ends with the process that wants it. In etcd, this process renews the lease of all copies.
-  if (side == Side::other) pauses.of_removal = std::chrono::seconds(link_.lease_s);
+  if (side == Side::other) pauses.of_removal = std::chrono::seconds(link_.lease_s.other);
   // The other process may only have a silent watch. It stops undoing changes once it has noticed that.
   if (link_.keeps_stale) pauses.first_max = silence_noticed_after;
   Pacer::Due due = known.pacers[side].take(std::move(steps), now, steps_of_a_turn, pauses);
@@ -407,13 +407,18 @@ std::vector<Step> Mirror::pace(Side side, const std::string& service, std::vecto
               .append(service)
               .append(", so it is left alone for now. If that process has another source, give it another --link"));
   }
+  for (const Step& step : due.steps)
+    if (side == Side::muster && step.write.kind != Write::Kind::remove)
+      known.state.asked_for_lease.insert(step.write.key);
   needs_list_ = needs_list_ || due.needs_list;
   if (due.again) compare_at(service, *due.again);
   return std::move(due.steps);
 }
 
 void Mirror::untried(Side side, const std::string& service, const std::string& key) {
-  services_.at(service).pacers[side].untried(key);
+  Service& known = services_.at(service);
+  known.pacers[side].untried(key);
+  if (side == Side::muster) known.state.asked_for_lease.erase(key);
 }
 
 void Mirror::compare_at(const std::string& service, Time time) {
@@ -451,6 +456,8 @@ void Mirror::tidy(Time now) {
       const bool quiet = service.pacers[side].tidy(now);
       unused = unused && quiet && service.state.items[side].empty() && service.state.lost[side].empty();
     }
+    std::erase_if(service.state.asked_for_lease,
+                  [&](const std::string& id) { return !service.state.items.muster.contains(id); });
     unused = service.state.pods.tidy(now) && unused;
     place = unused ? services_.erase(place) : std::next(place);
   }

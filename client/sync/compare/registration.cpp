@@ -47,7 +47,7 @@ std::string registration_of(const Entry& entry, const std::string& ip, unsigned 
 }
 
 unsigned renewal_interval_s(unsigned lease_s) {
-  constexpr unsigned interval_max_s = 30;  // so that a long lease soon leaves a node that has died
+  constexpr unsigned interval_max_s = 10;  // a long lease too soon shows as late, and leaves a node that has died
   return std::clamp(lease_s / 3, 1U, interval_max_s);
 }
 

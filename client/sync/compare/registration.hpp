@@ -15,7 +15,7 @@ bool is_registered_as(const Item& copy, const Entry& entry);
 /// Whether the metadata `weight` is only muster's form of the metadata `nacos-weight`.
 bool weight_repeats_nacos(const Entry& entry);
 
-/// A third of the lease, but from 1 to 30 s.
+/// A third of the lease, but from 1 to 10 s.
 unsigned renewal_interval_s(unsigned lease_s);
 
 }  // namespace muster::sync

@@ -47,7 +47,7 @@ struct Item {
   std::vector<std::string> aliases = {};
   bool ending = false;           ///< In muster: a copy with the lease `ending_lease_s`.
   bool dead = false;             ///< In muster: an original that is DOWN or UNKNOWN, or awaits its first check.
-  unsigned lease_s = 0;          ///< In muster: of an instance that is not a copy of this link.
+  unsigned lease_s = 0;          ///< In muster: as the nodes have granted it.
   std::string shape = {};        ///< In the other registry: see `Layout::shape`.
   bool zone_overridden = false;  ///< In muster: a copy whose registered zone cannot be seen.
   /// In muster: the VIP addresses of an original, other than its service, in lower case.
@@ -93,6 +93,9 @@ struct ServiceState {
   BySide<std::set<std::string>> outdated = {};
   /// The addresses of originals whose changes the other registry has reported although it cannot be read as a whole.
   std::set<std::string> heard = {};
+  /// The imports that this process has registered, by id. If their lease is not the link's, the nodes have shortened it
+  /// or another process has changed it, and asking again would never end.
+  std::set<std::string> asked_for_lease = {};
   std::map<std::string, Obstacle> obstacles = {};  ///< In the other registry, by key.
   std::set<std::string> damaged = {};              ///< In the other registry: keys that may be unreadable originals.
   std::set<std::string> folders = {};              ///< In the other registry: the names of the service's parent nodes.
@@ -121,7 +124,7 @@ struct Link {
   BySide<bool> writes = {};                           ///< Which sides get copies.
   std::vector<std::string> patterns = {};             ///< Of services, in lower case. None: all.
   std::map<std::string, std::string> spellings = {};  ///< For exports, by the name in lower case.
-  unsigned lease_s = 30;
+  BySide<unsigned> lease_s = {30, 30};                ///< Of the copies at each side.
   std::string group = {};            ///< The Nacos group of its services in muster. Empty for the default one.
   bool group_chosen = false;         ///< By the operator, and not by the layout.
   std::string nacos_namespace = {};  ///< Of its services in muster. Empty for the default one.

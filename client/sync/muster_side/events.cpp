@@ -66,9 +66,10 @@ Item item_of(const Json& instance, const std::string& link) {
   for (const auto& one : member(instance, "metadata").items()) entry.metadata[one.key()] = text_of(one.value());
   entry.origin = origin_of_id(entry.id);
   item.own = !link.empty() && entry.origin == link;
+  item.lease_s = static_cast<unsigned>(number_of(member(member(instance, "lease"), "duration_s")));
   if (item.own) {
     read_as_registered(instance, item);
-    item.ending = number_of(member(member(instance, "lease"), "duration_s")) == ending_lease_s;
+    item.ending = item.lease_s == ending_lease_s;
     return item;
   }
   if (entry.origin.empty()) entry.origin = text_of(member(member(instance, "metadata"), origin_key));
@@ -77,7 +78,6 @@ Item item_of(const Json& instance, const std::string& link) {
   entry.host = item.ip.empty() ? name : item.ip;
   const std::string status = text_of(member(instance, "status"));
   entry.up = status == "UP";
-  item.lease_s = static_cast<unsigned>(number_of(member(member(instance, "lease"), "duration_s")));
   item.dead =
       status == "DOWN" || status == "UNKNOWN" || (status == "STARTING" && member(instance, "check").is_object());
   if (link.empty()) {

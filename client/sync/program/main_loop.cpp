@@ -33,7 +33,8 @@ MainLoop::MainLoop(const Link& link, std::optional<std::chrono::milliseconds> li
       limit_(limit),
       news_(news),
       writer_(writer),
-      renewer_(std::move(connection), std::chrono::seconds(renewal_interval_s(link.lease_s)), !link.imports_pods) {
+      renewer_(std::move(connection), std::chrono::seconds(renewal_interval_s(link.lease_s.muster)),
+               !link.imports_pods) {
   if (limit && link.keeps_stale) outdating_.emplace(link, *limit, news);
   report(clock_now());
 }
@@ -92,7 +93,7 @@ void MainLoop::adopt_copies(Time now) {
   const bool abandoned = must_adopt_abandoned();
   if (abandoned || (!adopts_abandoned() && both_read_ && !adopted_at_start_)) {
     news_.forget_abandoned();
-    adoption_.emplace(news_.mirror().keys_of_copies(Side::other), std::chrono::seconds(link_.lease_s));
+    adoption_.emplace(news_.mirror().keys_of_copies(Side::other), std::chrono::seconds(link_.lease_s.other));
     for_abandoned_ = abandoned;
     adopted_at_start_ = adopted_at_start_ || both_read_;
   }

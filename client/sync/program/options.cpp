@@ -20,8 +20,9 @@
 namespace muster::sync {
 namespace {
 
-/// A reserve should still be there if its service fails while no process of the link runs.
-constexpr unsigned reserve_lease_s = 15 * 60;
+/// That nobody renews an import says nothing about its original. So it lasts as long as the nodes preserve leases when
+/// they suspect the network, which is enough for a reboot.
+constexpr std::chrono::seconds usual_import_lease = std::chrono::minutes(15);
 
 /// The command line, as it was typed.
 struct Typed {
@@ -69,7 +70,7 @@ void describe(CLI::App& app, Typed& typed, const std::vector<RegistryKind>& kind
   app.add_flag("--reserve", typed.reserve, "Imports get calls only while their service has no working instance");
   add("--reserve-below", typed.reserve_below, "NUMBER",
       "With --reserve: also while fewer instances of their service work (1)");
-  add("--lease", typed.lease, "TIME", "How long copies outlast this program (30s; with --reserve 15m)");
+  add("--lease", typed.lease, "TIME", "How long copies outlast this program (imports 15m, exports 30s)");
   add("--unreachable-limit", typed.limit, "TIME",
       "End copies whose source is unreachable for so long (never)\nkubernetes, muster: prefer all other instances to "
       "them (15m)\nmuster: without this option, after 1m if their ports fail");
@@ -187,8 +188,9 @@ Result<void> read_link(const Typed& typed, Options& options) {
   if (!lease || *lease < std::chrono::seconds(3) || *lease > std::chrono::hours(1))
     return wrong_option("--lease takes a time from 3s to 1h, not '" + typed.lease.value_or("") + "'");
   options.target.lease = std::chrono::ceil<std::chrono::seconds>(*lease);
-  link.lease_s = static_cast<unsigned>(options.target.lease.count());
-  link.refill_s = std::max(link.lease_s * options.registry->leases_to_refill, options.registry->refill_min_s);
+  link.lease_s.muster = static_cast<unsigned>((typed.lease ? options.target.lease : usual_import_lease).count());
+  link.lease_s.other = static_cast<unsigned>(options.target.lease.count());
+  link.refill_s = std::max(link.lease_s.other * options.registry->leases_to_refill, options.registry->refill_min_s);
   link.is_reserve = typed.reserve;
   if (typed.reserve && link.writes.other) return wrong_option("--reserve works only with import");
   if (typed.reserve_below && !typed.reserve) return wrong_option("--reserve-below needs --reserve");
@@ -196,7 +198,6 @@ Result<void> read_link(const Typed& typed, Options& options) {
     return wrong_option("--reserve-below takes a number of instances from 1 to 999999, not '" + *typed.reserve_below +
                         "'");
   link.reserve_below = typed.reserve_below.value_or("");
-  if (typed.reserve && !typed.lease) link.lease_s = reserve_lease_s;
   link.lists_on_request = options.registry->lists_on_request;
   link.originals_always_win = options.registry->originals_always_win;
   link.has_vip_addresses = options.registry->has_vip_addresses;

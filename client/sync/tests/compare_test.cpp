@@ -45,6 +45,23 @@ TEST_CASE_METHOD(Compared, "an import follows its original, and is not exported"
   CHECK(mirror.plan(Side::muster, "shop").kept.empty());
 }
 
+TEST_CASE_METHOD(Compared, "an import with another lease is registered again, but only once") {
+  other("/shop/1", "10.0.0.1:80");
+  import_all();
+  link.lease_s.muster = GENERATE(10U, 900U);
+  const auto send = [this] {
+    mirror.set_source(Side::muster, Source::unreachable);  // so that all is compared, and at once
+    mirror.set_source(Side::muster, Source::complete);
+    return mirror.pace(Side::muster, "shop", mirror.plan(Side::muster, "shop").steps, {});
+  };
+  const std::vector<Step> sent = send();
+  REQUIRE(sent.size() == 1);
+  CHECK(registered(sent[0].write).lease_s == link.lease_s.muster);
+  mirror.untried(Side::muster, "shop", copy_1);
+  CHECK(send().size() == 1);
+  CHECK(send().empty());  // although muster still shows the old lease
+}
+
 TEST_CASE_METHOD(Compared, "an export that would land in another service is skipped") {
   mirror.set_scope("public@@web@@", {});
   const std::string service = "public@@web@@shop-x@@pay";

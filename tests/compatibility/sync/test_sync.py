@@ -28,6 +28,14 @@ def copies(held):
     return {side: {key: one for key, one in entries.items() if is_copy(key)} for side, entries in held.items()}
 
 
+def with_todays_leases(held):
+    """Until 0.7.0, imports had a lease of 30 s by default."""
+    def lengthened(key, one):
+        has_default = is_copy(key) and one["lease"]["duration_s"] == 30
+        return one | {"lease": one["lease"] | {"duration_s": 900}} if has_default else one
+    return held | {"muster": {key: lengthened(key, one) for key, one in held["muster"].items()}}
+
+
 class Upgrade(scenario.Registries):
     maxDiff = None
 
@@ -59,7 +67,7 @@ class Upgrade(scenario.Registries):
             self.start_links(since_0_3.LINKS)
             # The imports of `cart` are gone with their originals.
             held["muster"] = {key: one for key, one in held["muster"].items() if not key.startswith("cart/")}
-            self.wait(lambda held=held: self.assertEqual(copies(self.held()), copies(held)))
+            self.wait(lambda held=held: self.assertEqual(copies(self.held()), copies(with_todays_leases(held))))
 
     def versions(self):
         """Changes with each write to muster or etcd."""
@@ -81,7 +89,12 @@ class Upgrade(scenario.Registries):
         owners = {path: stat.ephemeralOwner for path, (_, stat) in self.nodes().items()}
         self.assertEqual([path for path in owners if owners[path] == session.client_id[0]], [], "not adopted")
         session.stop()
-        self.assertEqual((self.held(), self.versions()), (held, before))
+        wanted, (events, revisions) = with_todays_leases(held), self.versions()
+        self.assertEqual((self.held(), events[:len(before[0])], revisions), (wanted, *before))
+        self.assertCountEqual(
+            [(f"{one['service']}/{one['id']}", one["cause"], one["changed"]) for one in events[len(before[0]):]],
+            [(key, "changed", ["other"]) for key, one in held["muster"].items() if one != wanted["muster"][key]],
+            "only a new lease is written, and once")
         self.assertEqual(sorted(caller.catch_up().deleted), sorted(copies(held)["zookeeper"]), "each moves once")
         for parent, count in Counter(map(posixpath.dirname, held["zookeeper"])).items():
             self.assertGreaterEqual(caller.fewest[parent], count - 1, f"the caller lacked several of {parent} at once")

@@ -110,9 +110,10 @@ class SyncTest(unittest.TestCase):
         self.syncs = []
 
     def new_sync(self, direction, *options, ports=None, muster_port=None, variables=None, lease_s=LEASE_S):
-        """Returns a muster-sync that has not started. `ports` and `muster_port` can be those of cables."""
+        """Returns a muster-sync that has not started. `ports` and `muster_port` can be those of cables. With
+        `lease_s=None`, it has its default leases."""
         arguments = [direction, self.other.url(ports or self.other.ports), "--layout", self.other.layout,
-                     "--lease", str(lease_s), *options]
+                     *(["--lease", str(lease_s)] if lease_s else []), *options]
         if "--link" not in options:
             arguments += ["--link", "test"]
         if self.other.needs_a_pattern and "--service" not in options:

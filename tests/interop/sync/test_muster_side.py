@@ -3,6 +3,7 @@
 Method: real daemons, with etcd as the other registry.
 """
 import re
+import socket
 import subprocess
 import unittest
 from pathlib import Path
@@ -20,6 +21,9 @@ from credentials import Credentials
 class MusterTest(faults.Helpers, harness.SyncTest):
     def make_other(self):
         return Etcd()
+
+    def statuses(self, service):
+        return {f"{one['address']}:{one['port']}": one["status"] for one in self.muster.instances(service)}
 
 
 class Arguments(unittest.TestCase):
@@ -107,6 +111,67 @@ class Copies(MusterTest):
         self.assertFalse(sync.ready())
         cable.heal()
         self.expect(self.other, "orders", B)
+
+
+class OutagesOfTheLink(MusterTest):
+    """With the default leases."""
+
+    def test_imports_outlast_a_crash_a_stop_and_a_revoked_token(self):
+        credentials = Credentials(self.folder)
+        tokens = {name: credentials.token(name, "read", "register:*") for name in ("crashes", "stops", "revoked")}
+        self.muster = self.enterContext(harness.Muster(credentials=credentials))
+        self.other.put([(name, endpoint) for name in tokens for endpoint in (A, B)])
+
+        def link(name, *options):
+            return self.new_sync("import", "--link", name, "--service", name, *options, lease_s=None, variables={
+                "MUSTER_NODES": f"https://127.0.0.1:{self.muster.port}", "MUSTER_TOKEN": tokens[name],
+                "MUSTER_CA_FILE": credentials.authority.file})
+        syncs = {name: link(name).start() for name in tokens}
+        syncs["crashes"].stop(at_once=True)
+        syncs["stops"].stop()
+        credentials.revoke(tokens["revoked"])
+        self.wait(lambda: self.assertFalse(syncs["revoked"].ready()))
+        self.muster.register("clock", A, lease={"duration_s": 35})
+        self.wait(lambda: self.assertEqual(self.muster.endpoints("clock"), []), 35 + harness.WAIT_S)
+        for name in tokens:
+            self.assertEqual(self.statuses(name), {A: "UP", B: "UP"}, name)
+
+        self.other.delete("crashes", A)
+        link("crashes").start()
+        self.expect(self.muster, "crashes", B)
+        self.assertEqual(link("stops", "--remove").run().returncode, 0)
+        self.assertEqual(self.muster.endpoints("stops"), [])
+
+    def test_nodes_that_may_probe_hide_a_copy_whose_original_crashes_meanwhile(self):
+        self.muster = self.enterContext(harness.Muster(config='[crash_detection]\nallow = ["127.0.0.0/8"]\n'))
+        servers = [self.enterContext(socket.create_server((f"127.0.0.{number}", 0))) for number in (2, 3)]
+        crashes, serves = (":".join(map(str, server.getsockname())) for server in servers)
+        self.other.put([("orders", crashes), ("orders", serves)])
+        sync = self.start_sync("import", lease_s=None)
+        servers[0].settimeout(harness.WAIT_S)
+        with servers[0].accept()[0] as probe:  # a refusal counts only after a probe has reached the port
+            probe.recv(1)
+        sync.stop(at_once=True)
+        servers[0].close()
+        self.wait(lambda: self.assertEqual(self.statuses("orders"), {crashes: "DOWN", serves: "UP"}))
+
+    def test_copies_with_a_short_lease_get_the_long_one_and_keep_their_drains_and_weights(self):
+        self.other.put([("orders", A), ("orders", B)])
+        self.start_sync("import", lease_s=30).stop()
+        self.muster.change("PUT", "orders", f"muster-sync.test.{A}", "/drain", {})
+        self.muster.change("PATCH", "orders", f"muster-sync.test.{B}", "/metadata", {"weight": "5"})
+        self.start_sync("import", lease_s=None)
+        self.assertCountEqual([(one["lease"]["duration_s"], one["status"], one["metadata"].get("weight"))
+                               for one in self.muster.instances("orders")],
+                              [(900, "OUT_OF_SERVICE", None), (900, "UP", "5")])
+
+    def test_a_lease_that_the_nodes_shorten_is_not_asked_for_again(self):
+        self.muster = self.enterContext(harness.Muster(config="[lease]\nduration_max_s = 120\n"))
+        self.other.put([("orders", A)])
+        sync = self.start_sync("import", lease_s=None)
+        self.outlast_a_lease()
+        self.assertEqual(self.muster.instances("orders")[0]["lease"]["duration_s"], 120)
+        self.assertEqual(sync.metrics()['muster_sync_writes_total{side="muster"}'], 1)
 
 
 class Limits(MusterTest):
