@@ -168,7 +168,7 @@ struct RegistryKind {
   bool has_vip_addresses = false;     ///< As in `Link`.
   bool lists_on_request = false;      ///< As in `Link`.
   bool imports_pods = false;          ///< As in `Link`.
-  /// Its imports take only spare room, and become stale early if their ports fail.
+  /// Its imports take only spare room.
   bool is_other_region = false;
   /// The default of `--unreachable-limit`. If there is one, copies become stale at the limit, and do not end.
   std::optional<std::chrono::milliseconds> stale_after = {};

@@ -102,9 +102,13 @@ class Comparison {
   void keep(const std::string& key, const Item& copy) {
     if (barred_.contains(copy.entry.service)) return remove(key, copy);
     plan_.kept.push_back(key);
-    if (!around_.link.keeps_stale) return;
-    if (const auto next = next_stale_form(copy.entry, state_.outdated.muster.contains(key), around_.stale_marks_stand))
-      add({Write::Kind::replace, key, registration_of(*next, copy.ip, lease_s_)}, *next, key);
+    if (side_ != Side::muster || !(around_.link.keeps_stale || around_.link.tries_ports_after)) return;
+    const auto reached = state_.reached.find(key);
+    const auto next =
+        reached != state_.reached.end() && reached->second
+            ? without_stale_marks(copy.entry, around_.link)
+            : next_stale_form(copy.entry, state_.outdated.muster.contains(key), around_.stale_marks_stand);
+    if (next) add({Write::Kind::replace, key, registration_of(*next, copy.ip, lease_s_)}, *next, key);
   }
 
   bool was_heard_of(const Item& item) const { return state_.heard.contains(address_of(item.entry)); }

@@ -48,7 +48,10 @@ void Mirror::set_source(Side side, Source source) {
     service.pacers = {};
     service.state.lost[copies].clear();
     service.state.outdated[copies].clear();
-    if (side == Side::other) service.state.heard.clear();
+    if (side == Side::other) {
+      service.state.heard.clear();
+      service.state.reached.clear();
+    }
     if (source == Source::given_up) mark_outdated(copies, service);
     queue(name);
   }
@@ -62,24 +65,47 @@ void Mirror::outdate_imports() {
   }
 }
 
-void Mirror::outdate_import(const std::string& service, const std::string& id) {
-  const auto known = services_.find(service);
-  if (known == services_.end()) return;
-  ServiceState& state = known->second.state;
+bool Mirror::outdate_import(const std::string& service, const std::string& id) {
+  ServiceState& state = services_[service].state;
   const auto copy = state.items.muster.find(id);
-  if (copy == state.items.muster.end()) return;
+  if (copy == state.items.muster.end() || is_stale(copy->second.entry)) return false;
   state.heard.erase(address_of(copy->second.entry));
   state.outdated.muster.insert(id);
   queue(service);
+  return true;
 }
 
-std::vector<CopyAddress> Mirror::fresh_imports() const {
+std::vector<CopyAddress> Mirror::imports_to_try() const {
   std::vector<CopyAddress> copies;
   for (const auto& [name, service] : services_) {
-    for (const auto& [id, item] : service.state.items.muster)
-      if (item.own && item.entry.up && !is_stale(item.entry)) copies.push_back({name, id, item.ip, item.entry.port});
+    for (const auto& [id, item] : service.state.items.muster) {
+      if (!item.own || !item.entry.up) continue;
+      if (link_.keeps_stale ? !is_stale(item.entry) : can_undo_stale_marks(item.entry, link_))
+        copies.push_back({name, id, item.ip, item.entry.port});
+    }
   }
   return copies;
+}
+
+std::vector<CopyAddress> Mirror::ports_tried(const TriedPorts& ports) {
+  std::map<std::string, int> more_open_than_failed;  // by service
+  for (const CopyAddress& copy : ports.failed) --more_open_than_failed[copy.service];
+  for (const CopyAddress& copy : ports.open) {
+    if (link_.keeps_stale) break;
+    ++more_open_than_failed[copy.service];
+    ServiceState& state = services_[copy.service].state;
+    state.outdated.muster.erase(copy.id);
+    if (!std::exchange(state.reached[copy.id], true)) queue(copy.service);
+  }
+  std::vector<CopyAddress> outdated;
+  for (const CopyAddress& copy : ports.failed) {
+    auto& reached = services_[copy.service].state.reached;
+    const bool was_open = reached.contains(copy.id);
+    if (was_open) reached[copy.id] = false;
+    const bool counts = link_.keeps_stale || was_open || more_open_than_failed[copy.service] >= 0;
+    if (counts && outdate_import(copy.service, copy.id)) outdated.push_back(copy);
+  }
+  return outdated;
 }
 
 void Mirror::note_heard(Service& service, const Item& original) const {

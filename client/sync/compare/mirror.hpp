@@ -29,10 +29,14 @@ class Mirror {
 
   /// The present imports have been without their source for too long, and become stale.
   void outdate_imports();
-  /// The same for one of them.
-  void outdate_import(const std::string& service, const std::string& id);
-  /// The imports that are up and not stale.
-  std::vector<CopyAddress> fresh_imports() const;
+  /// The imports whose ports may decide whether they are stale, service by service.
+  std::vector<CopyAddress> imports_to_try() const;
+  /// Takes the results for whole services, and returns the imports that become stale.
+  ///
+  /// With `Link::keeps_stale`, each failed port counts, since it only anticipates the limit. Other links may be without
+  /// their source for ever, so a firewall must not hide an instance: a port counts only if it was open before, or if
+  /// half of its service's ports are open. And a stale copy returns when its port opens.
+  std::vector<CopyAddress> ports_tried(const TriedPorts& ports);
 
   /// Until this time, an original that the side does not list may exist all the same. Call it before the news of a
   /// list that may lack some.
@@ -123,6 +127,8 @@ class Mirror {
   /// `now` is absent for the items of a list, since nobody knows how old these are.
   void set(Side side, const std::string& service, const std::string& key, std::optional<Item> item,
            std::optional<Time> now);
+  /// Returns whether the import is there, and not stale yet.
+  bool outdate_import(const std::string& service, const std::string& id);
   void note_heard(Service& service, const Item& original) const;
   /// Compares the services again whose imports may gain or lose one of these VIP addresses.
   void queue_users_of(const std::vector<std::string>& names);

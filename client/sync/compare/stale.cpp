@@ -13,4 +13,18 @@ std::optional<Entry> next_stale_form(const Entry& copy, bool is_outdated, bool m
   return next == copy ? std::nullopt : std::optional(std::move(next));
 }
 
+std::optional<Entry> without_stale_marks(const Entry& copy, const Link& link) {
+  if (!is_stale(copy)) return std::nullopt;
+  Entry fresh = copy;
+  fresh.metadata.erase(stale_key);
+  fresh.metadata.erase(reserve_key);
+  if (link.is_reserve) fresh.metadata[reserve_key] = usual_reserve;
+  return fresh;
+}
+
+bool can_undo_stale_marks(const Entry& copy, const Link& link) {
+  const auto rank = copy.metadata.find(reserve_key);
+  return is_stale(copy) || rank == copy.metadata.end() || (link.is_reserve && rank->second == usual_reserve);
+}
+
 }  // namespace muster::sync

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <optional>
 
+#include "client/sync/compare/state.hpp"
 #include "client/sync/entry.hpp"
 
 // An import whose original cannot be seen for too long becomes *stale*, in two steps. It first gets the mark
@@ -19,5 +20,10 @@ inline bool is_stale(const Entry& entry) {
 
 /// Returns what a copy without its source must become, or nothing if it stays as it is.
 std::optional<Entry> next_stale_form(const Entry& copy, bool is_outdated, bool marks_stand);
+
+/// Returns a stale copy as it was before, or nothing if it is not stale.
+std::optional<Entry> without_stale_marks(const Entry& copy, const Link& link);
+/// Whether `without_stale_marks` could undo the marks. They overwrite the rank of an original that is a standby itself.
+bool can_undo_stale_marks(const Entry& copy, const Link& link);
 
 }  // namespace muster::sync

@@ -67,6 +67,12 @@ struct CopyAddress {
   std::uint16_t port = 0;
 };
 
+/// The results of connecting to the ports of copies. A copy that could not be tried is in neither list.
+struct TriedPorts {
+  std::vector<CopyAddress> open = {};
+  std::vector<CopyAddress> failed = {};
+};
+
 /// By key, or in muster by id.
 using Items = std::map<std::string, Item>;
 
@@ -93,6 +99,8 @@ struct ServiceState {
   BySide<std::set<std::string>> outdated = {};
   /// The addresses of originals whose changes the other registry has reported although it cannot be read as a whole.
   std::set<std::string> heard = {};
+  /// The imports whose ports have accepted a connection since their source was lost, by id. True if they still do.
+  std::map<std::string, bool> reached = {};
   /// The imports that this process has registered, by id. If their lease is not the link's, the nodes have shortened it
   /// or another process has changed it, and asking again would never end.
   std::set<std::string> asked_for_lease = {};
@@ -131,7 +139,7 @@ struct Link {
   std::string notes = {};            ///< As in `Target`.
   bool trusts_notes = false;         ///< It can expect to be allowed to write them.
   unsigned refill_s = 30;            ///< How long the other registry is in doubt after it has lost its data.
-  bool keeps_stale = false;          ///< Imports that outlast their source become stale, and do not end: see stale.hpp.
+  bool keeps_stale = false;  ///< At the limit without their source, imports become stale and do not end: see stale.hpp.
   /// How long the source may be unreachable before imports whose ports fail become stale. Absent: they never do.
   std::optional<std::chrono::milliseconds> tries_ports_after = {};
   std::string reserve_below = {};     ///< The value of the imports' `threshold_key`, unless it is empty.

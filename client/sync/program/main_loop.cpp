@@ -35,7 +35,7 @@ MainLoop::MainLoop(const Link& link, std::optional<std::chrono::milliseconds> li
       writer_(writer),
       renewer_(std::move(connection), std::chrono::seconds(renewal_interval_s(link.lease_s.muster)),
                !link.imports_pods) {
-  if (limit && link.keeps_stale) outdating_.emplace(link, *limit, news);
+  if (link.keeps_stale || link.tries_ports_after) outdating_.emplace(link, limit, news);
   report(clock_now());
 }
 

@@ -77,7 +77,7 @@ class MainLoop {
   bool adopted_at_start_ = false;
   bool for_abandoned_ = false;          ///< `adoption_` is for abandoned copies
   std::vector<Record> notes_;           ///< to write
-  std::optional<Outdating> outdating_;  ///< for a link that keeps stale copies
+  std::optional<Outdating> outdating_;  ///< for a link whose imports can become stale
   Time next_progress_ = {};
   std::string logged_obstacle_;         ///< from `why_not_in_sync`
   std::map<std::string, Time> logged_;  ///< errors of writes, with the time at which they may be logged again

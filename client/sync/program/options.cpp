@@ -73,7 +73,7 @@ void describe(CLI::App& app, Typed& typed, const std::vector<RegistryKind>& kind
   add("--lease", typed.lease, "TIME", "How long copies outlast this program (imports 15m, exports 30s)");
   add("--unreachable-limit", typed.limit, "TIME",
       "End copies whose source is unreachable for so long (never)\nkubernetes, muster: prefer all other instances to "
-      "them (15m)\nmuster: without this option, after 1m if their ports fail");
+      "them (15m)\nWithout this option, imports other than pods give way after 1m if their ports fail");
   add("--listen", typed.listen, "[IP:]PORT", "Serve /metrics and /readyz; the default IP is 127.0.0.1");
   add("--user", typed.user, "NAME", "Log in at the other registry");
   add("--password-file", typed.password_file, "FILE",
@@ -208,7 +208,7 @@ Result<void> read_link(const Typed& typed, Options& options) {
   link.imports_pods = options.registry->imports_pods;
   options.unreachable_limit = options.registry->stale_after;
   link.keeps_stale = options.unreachable_limit.has_value();
-  if (!typed.limit && options.registry->is_other_region) link.tries_ports_after = std::chrono::minutes(1);
+  if (!typed.limit && link.writes.muster && !link.imports_pods) link.tries_ports_after = std::chrono::minutes(1);
   if (!typed.limit) return {};
   options.unreachable_limit = read_time(*typed.limit);
   if (options.unreachable_limit.value_or(std::chrono::milliseconds(0)) < std::chrono::seconds(1))

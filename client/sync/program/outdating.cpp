@@ -16,11 +16,12 @@ constexpr std::chrono::milliseconds look_at_trials{250};
 Time Outdating::pass_time(Time now) {
   if (news_.reachable(Side::other) || !news_.reachable(Side::muster)) return Time::max();
   const Time lost = news_.reach(Side::other).lost;
-  return std::min(outdate_all(lost, now), link_.tries_ports_after ? outdate_by_ports(lost, now) : Time::max());
+  return std::min(limit_ ? outdate_all(*limit_, lost, now) : Time::max(),
+                  link_.tries_ports_after ? outdate_by_ports(lost, now) : Time::max());
 }
 
-Time Outdating::outdate_all(Time lost, Time now) {
-  const Time due = outdated_at_ < lost ? lost + limit_ : outdated_at_ + std::max(limit_, repeat_min);
+Time Outdating::outdate_all(std::chrono::milliseconds limit, Time lost, Time now) {
+  const Time due = outdated_at_ < lost ? lost + limit : outdated_at_ + std::max(limit, repeat_min);
   if (now < due) return due;
   log_warning("cannot read " + news_.name(Side::other) + " for longer than --unreachable-limit, so its copies are " +
               "stale, and get calls only while their service has no other working instance");
@@ -32,12 +33,11 @@ Time Outdating::outdate_by_ports(Time lost, Time now) {
   if (!trials_ || tried_at_ < lost) {  // trials of an earlier outage are too old
     const Time due = tried_at_ < lost ? lost + *link_.tries_ports_after : tried_at_ + repeat_min;
     if (now < due) return due;
-    trials_.emplace(news_.mirror().fresh_imports());
+    trials_.emplace(news_.mirror().imports_to_try());
     tried_at_ = now;
   }
   const bool has_ended = trials_->has_ended();
-  const std::vector<CopyAddress> failed = trials_->take_failed();
-  for (const CopyAddress& copy : failed) news_.mirror().outdate_import(copy.service, copy.id);
+  const std::vector<CopyAddress> failed = news_.mirror().ports_tried(trials_->take_results());
   if (!failed.empty())
     log_warning("cannot read " + news_.name(Side::other) + ", and cannot connect to " + std::to_string(failed.size()) +
                 " of its instances, such as " + address_of({.host = failed[0].ip, .port = failed[0].port}) +

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <chrono>
 #include <exception>
+#include <iterator>
 #include <span>
+#include <string>
 #include <utility>
 
 #include <boost/asio/io_context.hpp>
@@ -23,8 +25,8 @@ bool shows_closed_port(const boost::system::error_code& error) {
          error == errors::network_unreachable;
 }
 
-/// Tries all at once, and returns those that have failed.
-std::vector<CopyAddress> with_closed_port(std::span<const CopyAddress> copies) {
+/// Tries all at once. Adds those that accept to `open`, and returns those that have failed.
+std::vector<CopyAddress> with_closed_port(std::span<const CopyAddress> copies, std::vector<CopyAddress>& open) {
   boost::asio::io_context loop(1);
   std::vector<boost::system::error_code> results(copies.size(), boost::asio::error::timed_out);
   std::vector<boost::asio::ip::tcp::socket> sockets;
@@ -46,9 +48,18 @@ std::vector<CopyAddress> with_closed_port(std::span<const CopyAddress> copies) {
   }
   loop.run_for(trial_timeout);
   std::vector<CopyAddress> failed;
-  for (std::size_t at = 0; at < copies.size(); ++at)
+  for (std::size_t at = 0; at < copies.size(); ++at) {
+    if (!results[at]) open.push_back(copies[at]);
     if (shows_closed_port(results[at])) failed.push_back(copies[at]);
+  }
   return failed;
+}
+
+/// Moves all copies but those of one service.
+void move_others(std::vector<CopyAddress>& from, std::vector<CopyAddress>& to, const std::string& service) {
+  const auto is_other = [&](const CopyAddress& copy) { return copy.service != service; };
+  std::ranges::copy_if(from, std::back_inserter(to), is_other);
+  std::erase_if(from, is_other);
 }
 
 }  // namespace
@@ -64,20 +75,23 @@ PortTrials::PortTrials(std::vector<CopyAddress> copies)
       }) {}
 
 void PortTrials::run(const std::vector<CopyAddress>& copies, const std::stop_token& stop) {
+  TriedPorts tried;
   for (std::span rest(copies); !rest.empty() && !stop.stop_requested();) {
     const auto batch = rest.first(std::min(trials_at_once, rest.size()));
     rest = rest.subspan(batch.size());
-    const std::vector<CopyAddress> failed_once = with_closed_port(batch);
+    const std::vector<CopyAddress> failed_once = with_closed_port(batch, tried.open);
     if (stop.stop_requested()) return;
-    const std::vector<CopyAddress> failed_twice = with_closed_port(failed_once);
+    std::ranges::move(with_closed_port(failed_once, tried.open), std::back_inserter(tried.failed));
+    const std::string unfinished = rest.empty() ? std::string() : rest.front().service;
     const std::lock_guard lock(mutex_);
-    failed_.insert(failed_.end(), failed_twice.begin(), failed_twice.end());
+    move_others(tried.open, results_.open, unfinished);
+    move_others(tried.failed, results_.failed, unfinished);
   }
 }
 
-std::vector<CopyAddress> PortTrials::take_failed() {
+TriedPorts PortTrials::take_results() {
   const std::lock_guard lock(mutex_);
-  return std::exchange(failed_, {});
+  return std::exchange(results_, {});
 }
 
 }  // namespace muster::sync

@@ -44,6 +44,34 @@ struct CutOff : Process {
   }
 };
 
+/// A link without a limit of time, as from etcd. It has imported four instances, and has then lost its source.
+struct WithoutLimit : CutOff {
+  static constexpr const char* all = "10.0.0.110.0.0.210.0.0.310.0.0.4";
+
+  void import_four(bool as_reserves = false) {
+    link.keeps_stale = false;
+    link.is_reserve = as_reserves;
+    link.tries_ports_after = std::chrono::minutes(1);
+    mirror.other_listed({{"/shop/1", "10.0.0.1:80"},
+                         {"/shop/2", "10.0.0.2:80"},
+                         {"/shop/3", "10.0.0.3:80"},
+                         {"/shop/4", "10.0.0.4:80"}});
+    mirror.set_source(Side::other, Source::complete);
+    settle();
+    mirror.set_source(Side::other, Source::unreachable);
+  }
+
+  /// `open` has the last digits of the hosts that accept. Returns as `settle`.
+  std::string with_open_ports(std::string_view open) {
+    TriedPorts ports;
+    for (const CopyAddress& copy : mirror.imports_to_try())
+      (open.contains(copy.ip.back()) ? ports.open : ports.failed).push_back(copy);
+    mirror.ports_tried(ports);
+    settle();
+    return settle(stale_marks_stand_after);
+  }
+};
+
 }  // namespace
 
 TEST_CASE_METHOD(CutOff, "a copy is the last reserve from when its stale mark stands until its source returns") {
@@ -52,14 +80,12 @@ TEST_CASE_METHOD(CutOff, "a copy is the last reserve from when its stale mark st
   if (GENERATE(true, false)) {
     mirror.outdate_imports();
   } else {
-    const std::vector<CopyAddress> fresh = mirror.fresh_imports();
-    REQUIRE(fresh.size() == 1);
-    mirror.outdate_import(fresh[0].service, fresh[0].id);
+    REQUIRE(mirror.ports_tried({.failed = mirror.imports_to_try()}).size() == 1);
   }
   CHECK(settle() == "10.0.0.1");
   CHECK(settle(stale_marks_stand_after).empty());
   CHECK(copies.begin()->second.entry.up);
-  CHECK(mirror.fresh_imports().empty());
+  CHECK(mirror.imports_to_try().empty());
   CHECK(mirror.plan(Side::muster, "shop").kept.size() == 2);
   mirror.set_source(Side::other, Source::complete);
   CHECK(settle() == "10.0.0.1");
@@ -113,6 +139,52 @@ TEST_CASE_METHOD(CutOff, "what an isolated source is sure of is copied, and beco
   mirror.outdate_imports();
   settle();
   CHECK(settle(stale_marks_stand_after).empty());
+}
+
+TEST_CASE_METHOD(WithoutLimit, "a firewall that has always blocked most of a service makes no copy stale") {
+  import_four();
+  CHECK(with_open_ports("") == all);
+  CHECK(with_open_ports("1") == all);
+  CHECK(with_open_ports("12") == "10.0.0.110.0.0.2");
+}
+
+TEST_CASE_METHOD(WithoutLimit, "a copy is stale from when its port closes until it opens again") {
+  import_four(GENERATE(false, true));
+  const Items fresh = copies;
+  CHECK(with_open_ports("1234") == all);
+  CHECK(with_open_ports("1") == "10.0.0.1");
+  CHECK(with_open_ports("").empty());
+  CHECK(with_open_ports("4") == "10.0.0.4");
+  CHECK(with_open_ports("1234") == all);
+  CHECK(copies == fresh);
+}
+
+TEST_CASE_METHOD(WithoutLimit, "a port that was open in an earlier outage proves nothing") {
+  import_four();
+  with_open_ports("1234");
+  import_four();
+  CHECK(with_open_ports("") == all);
+}
+
+TEST_CASE_METHOD(WithoutLimit, "a process that reaches a port removes the mark of one that does not") {
+  import_four();
+  with_open_ports("1234");
+  const Items fresh = copies;
+  auto& [id, copy] = *copies.begin();
+  copy.entry.metadata[stale_key] = "true";
+  mirror.muster_changed("shop", id, copy, false, now);
+  CHECK(settle() == all);
+  CHECK(copies == fresh);
+}
+
+TEST_CASE_METHOD(WithoutLimit, "the copy of a standby is not tried, so it never returns as a regular instance") {
+  import_four();
+  auto& [id, copy] = *copies.begin();
+  copy.entry.metadata[reserve_key] = usual_reserve;
+  mirror.muster_changed("shop", id, copy, false, now);
+  with_open_ports("234");
+  with_open_ports("1234");
+  CHECK(rank_of(copies.begin()->second) == usual_reserve);
 }
 
 }  // namespace muster::sync::test

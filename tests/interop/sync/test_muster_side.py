@@ -174,6 +174,35 @@ class OutagesOfTheLink(MusterTest):
         self.assertEqual(sync.metrics()['muster_sync_writes_total{side="muster"}'], 1)
 
 
+class OutagesOfTheSource(MusterTest):
+    def test_a_copy_gives_way_while_its_port_fails_unless_a_firewall_may_be_the_cause(self):
+        """The first trial comes after a minute, and the second half a minute later."""
+        ports = {name: self.enterContext(socket.socket()) for name in ("serves", "restarts", "dies", "blocked")}
+        for name, port in ports.items():
+            port.bind(("127.0.0.1", 0))
+            if name in ("serves", "dies"):
+                port.listen()
+        serves, restarts, dies, blocked = (f"127.0.0.1:{port.getsockname()[1]}" for port in ports.values())
+        self.other.put([("orders", serves), ("orders", restarts), ("mail", dies), ("shop", blocked)])
+        for service in ("orders", "mail", "shop"):
+            self.register(service, A)
+        cable = self.cable(self.other.ports[0])
+        self.start_sync("both", ports=[cable.port])
+
+        def expect(*idle):
+            found = self.statuses("orders") | self.statuses("mail") | self.statuses("shop")
+            self.assertEqual(found, {one: "OUT_OF_SERVICE" if one in idle else "UP"
+                                     for one in (A, serves, restarts, dies, blocked)})
+        cable.cut()
+        self.wait(lambda: expect(restarts), 60 + harness.WAIT_S)
+        ports["restarts"].listen()
+        ports["dies"].close()
+        self.wait(lambda: expect(dies), 30 + harness.WAIT_S)
+        cable.heal()
+        self.wait(expect)
+        self.expect(self.other, "mail", A, dies)
+
+
 class Limits(MusterTest):
     muster_config = "[v1]\nrenew_batch = 7\n[instance]\nservice_name_bytes = 20\n"
 
