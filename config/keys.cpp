@@ -84,6 +84,7 @@ constexpr std::int64_t day_s = 86'400;
 constexpr Key table[] = {
     key<&S::listen>("listen", no, {0, 300}, refuse_listen),
     key<&S::data_dir>("data_dir", no, {0, path_bytes}, refuse_control),
+    key<&S::in_memory>("in_memory", no, {}),
     key<&S::insecure>("insecure", no, {}),
 
     key<&S::cluster, &Cluster::peers>("cluster.peers", yes, {0, 64}, refuse_peer, Shown::addresses),

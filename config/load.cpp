@@ -4,6 +4,7 @@
 #include <cctype>
 
 #include "config/as_meant.hpp"
+#include "config/endpoint.hpp"
 #include "config/input_file.hpp"
 #include "config/printable.hpp"
 #include "config/toml_file.hpp"
@@ -60,6 +61,7 @@ class Loader {
     for (const Inputs::Flag& flag : inputs_.flags) read_flag(flag);
     split_peers();
     derive();
+    decide_storage();
     check_together();
     if (problems_.empty()) return std::move(loaded_);
     if (problems_.size() > problems_max) {
@@ -172,6 +174,28 @@ class Loader {
     model::LeaseTerms& terms = loaded_.settings.lease.defaults;
     terms.interval_s = std::max<std::uint32_t>(1, terms.duration_s / 3);
     interval.where = "a third of lease.duration_s";
+  }
+
+  /// Of `data_dir` and `in_memory`, the one from the stronger source counts, so a flag overrides the variable of an
+  /// image. A node whose port the system picks is one for a test: no later start could find its data by that port.
+  void decide_storage() {
+    Settings& settings = loaded_.settings;
+    Source& directory = loaded_.sources.find("data_dir")->second;
+    Source& memory = loaded_.sources.find("in_memory")->second;
+    if (settings.data_dir.empty()) {
+      const auto listen = parse_endpoint(settings.listen);
+      if (memory.kind != Source::Kind::default_ || !listen || listen->port != 0) return;
+      settings.in_memory = true;
+      memory.where = "since the port is 0";
+    } else if (settings.in_memory && memory.kind == directory.kind) {
+      problems_.push_back(pair("data_dir", "in_memory") + ": set only one of them");
+    } else if (settings.in_memory && memory.kind > directory.kind) {
+      settings.data_dir.clear();
+      directory = memory;
+    } else if (settings.in_memory) {
+      settings.in_memory = false;
+      memory = directory;
+    }
   }
 
   /// Checks the rules that concern several keys. They apply to the final values, whatever their sources are.

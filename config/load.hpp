@@ -41,7 +41,7 @@ struct Inputs {
 
 /// Where a value came from.
 struct Source {
-  enum class Kind : std::uint8_t { default_, file, environment, flag };
+  enum class Kind : std::uint8_t { default_, file, environment, flag };  ///< each overrides the earlier ones
   Kind kind = Kind::default_;
   /// "/etc/musterd.toml:12", "MUSTER_LISTEN" or "--listen". For a default that is computed from another key: "a third
   /// of lease.duration_s".

@@ -163,7 +163,8 @@ struct Metrics {
 
 struct Settings {
   std::string listen = "127.0.0.1:8761";
-  std::string data_dir;
+  std::string data_dir;  ///< the daemon fills in its default; then it is empty only if the node stores nothing
+  bool in_memory = false;
   bool insecure = false;
   Cluster cluster;
   Tls tls;

@@ -22,7 +22,7 @@ if(CMAKE_INSTALL_COMPONENT)
 endif()
 
 # The installed configuration is config/musterd.toml with one change: it sets data_dir, so that the service keeps its
-# state.
+# state in one place, whatever its port is.
 set(untold "\n#data_dir = \"\"\n")
 set(told "\ndata_dir = \"/var/lib/muster\"\n")
 file(READ "${source}/config/musterd.toml" manual)

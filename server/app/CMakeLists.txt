@@ -73,6 +73,7 @@ target_sources(muster_app PRIVATE
   settings/connection_limits.cpp
   settings/credential_files.cpp
   settings/credentials.cpp
+  settings/default_data_dir.cpp
   settings/exposure.cpp
   settings/peers_file.cpp
   settings/peers_file_watch.cpp

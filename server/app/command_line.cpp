@@ -12,6 +12,7 @@
 #include "config/as_meant.hpp"
 #include "config/printable.hpp"
 #include "server/app/process/version.hpp"
+#include "server/app/settings/default_data_dir.hpp"
 #include "server/app/snapshot_commands.hpp"
 #include "server/app/token_command.hpp"
 #include "server/parts/interface/all_keys.hpp"
@@ -21,8 +22,8 @@ namespace muster::app {
 namespace {
 
 constexpr const char* footer =
-    "Without arguments it serves on loopback, port 8761, and stores nothing on disk. All settings are explained in "
-    "config/musterd.toml.\n"
+    "Without arguments it serves on loopback, port 8761, and stores its data in ~/.local/state/muster/node-8761.\n"
+    "All settings are explained in config/musterd.toml.\n"
     "On SIGTERM or SIGINT, it finishes open requests and stops. A second one stops it at once. SIGHUP reloads the\n"
     "configuration.\n"
     "\n"
@@ -45,7 +46,7 @@ struct Parsed {
   bool check_config = false;
   std::optional<std::string> listen, data_dir, log_level, tls_cert, tls_key, tokens_file;
   std::vector<std::string> peers;
-  std::optional<bool> insecure;
+  std::optional<bool> in_memory, insecure;
   std::list<PartFlag> of_parts;  ///< CLI11 keeps references to them
 };
 
@@ -86,6 +87,12 @@ void define(CLI::App& app, Parsed& parsed) {
   app.footer(footer);
   app.add_option("--listen", parsed.listen, "Address and port to serve on; port 0 picks one")->type_name("HOST:PORT");
   app.add_option("--data-dir", parsed.data_dir, "Directory for the state that survives a restart")->type_name("DIR");
+  const CLI::Validator truth(to_true_or_false, "");
+  app.add_flag_function(
+         "--in-memory", [&parsed](std::int64_t count) { parsed.in_memory = count > 0; },
+         "Store nothing, and start empty each time: for tests. The default with port 0")
+      ->take_last()
+      ->transform(truth);
   app.add_option("--peer", parsed.peers, "A node of the cluster; repeat it for each node. May include this node")
       ->type_name("URL")
       ->allow_extra_args(false);
@@ -98,7 +105,6 @@ void define(CLI::App& app, Parsed& parsed) {
   app.add_option("--tls-key", parsed.tls_key, "Private key of the certificate, as PEM")->type_name("FILE");
   app.add_option("--tokens-file", parsed.tokens_file, "Tokens and their roles; see `musterd token new --help`")
       ->type_name("FILE");
-  const CLI::Validator truth(to_true_or_false, "");
   app.add_flag_function(
          "--insecure", [&parsed](std::int64_t count) { parsed.insecure = count > 0; },
          "Allow other addresses than loopback, although clients are not authenticated")
@@ -183,6 +189,7 @@ CommandLine command_line_of(Parsed parsed) {
   out.check_config = parsed.check_config;
   if (parsed.listen) out.flags.push_back({"listen", "--listen", *parsed.listen});
   if (parsed.data_dir) out.flags.push_back({"data_dir", "--data-dir", *parsed.data_dir});
+  if (parsed.in_memory) out.flags.push_back({"in_memory", "--in-memory", *parsed.in_memory});
   if (parsed.log_level) out.flags.push_back({"log.level", "--log-level", *parsed.log_level});
   if (!parsed.peers.empty()) out.flags.push_back({"cluster.peers", "--peer", std::move(parsed.peers)});
   for (auto& [flag, text, list] : parsed.of_parts) {
@@ -257,7 +264,9 @@ std::variant<config::Loaded, config::Problems> load_configuration(const CommandL
   inputs.environment = config::environment(environment);
   inputs.flags = command_line.flags;
   inputs.keys = parts::all_keys();
-  return config::load(inputs);
+  auto read = config::load(inputs);
+  if (auto* const loaded = std::get_if<config::Loaded>(&read)) add_default_data_dir(*loaded, environment);
+  return read;
 }
 
 }  // namespace muster::app

@@ -100,7 +100,7 @@ Server::Server(CommandLine command_line, config::Loaded configuration, Log& log,
            [this](const std::string& unusual) { log_->warn("{}", unusual); }),
       credentials_(loop_, log_, configuration_.settings, inputs_.credentials, [this] { apply_credentials(); }),
       watch_(loop_),
-      store_(loop_, log_, registry_, configuration_.settings.data_dir, saved_ && saved_->has_damaged_database) {
+      store_(loop_, log_, registry_, configuration_.settings, saved_ && saved_->has_damaged_database) {
   if (saved_) retirements_.merge(saved_->retirements.list, saved_->retirements.listed_ms);
   saved_.reset();
   checked_.configure(core_settings_now().checks);
@@ -384,7 +384,7 @@ void Server::log_exposure() {
 
 core::Settings Server::core_settings_now() const {
   core::Settings out = core_settings(configuration_.settings, origin_);
-  out.has_disk = data_directory_.has_value();
+  out.has_disk = !configuration_.settings.in_memory;
   out.crash_detection.loopback = inputs_.exposed_by.empty();
   out.crash_detection.host_addresses = host_addresses_.all();
   return out;

@@ -44,7 +44,7 @@ class CountedMusterd(Musterd):
 
     def command(self):
         return ["valgrind", "--tool=callgrind", f"--callgrind-out-file={self.directory}/callgrind",
-                str(find_musterd()), "--listen", f"127.0.0.1:{self.port}"]
+                str(find_musterd()), "--listen", f"127.0.0.1:{self.port}", "--in-memory"]
 
     def count(self, work, profile):
         """Returns the instructions of all threads during `work`, outside of the kernel. Saves their profile."""

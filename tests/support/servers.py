@@ -225,12 +225,12 @@ class Musterd(Process):
         super().__init__(directory, core, port)
         self.options = list(options)
         self.executable = None  # the words that start another program than find_musterd()
-        self.data_dir = str(self.directory / "data")  # None makes a node without one
+        self.data_dir = str(self.directory / "data")  # None makes a node that stores nothing
         self.faults, self.signals = [], set()
         self._lines, self._read_bytes, self._reading = [], 0, threading.Lock()
 
     def command(self):
-        data = ["--data-dir", self.data_dir] if self.data_dir else []
+        data = ["--data-dir", self.data_dir] if self.data_dir else ["--in-memory"]
         return [*(self.executable or [str(find_musterd())]), *self.own_options(), *data, *self.options]
 
     def own_options(self):

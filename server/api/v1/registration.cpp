@@ -69,8 +69,6 @@ std::vector<std::string> warnings_of(const core::Key& key, const Requested& requ
   if (!outcome.other_host.empty()) warnings.push_back(conflict_text(outcome, may_read));
   if (!outcome.unresolved_name.empty()) warnings.push_back(unresolved_name_warning(outcome));
   if (requested.verification_dropped) warnings.emplace_back(dropped_verification_warning);
-  if (outcome.only_in_memory)
-    warnings.emplace_back("This node has no data_dir. If all nodes restart, the instance is lost.");
   if (requested.got_proxy_address)
     warnings.push_back("address is " + std::string(recorded_address) +
                        ", which is in http.trusted_proxies. If the instance runs elsewhere, send address, or let the "

@@ -12,9 +12,6 @@
 namespace muster::app {
 namespace {
 
-constexpr std::string_view only_in_memory =
-    "this node has checked instances, but no data_dir; if all nodes restart, they are lost, since nobody registers "
-    "them again";
 constexpr std::string_view lacks_authorities =
     "this node cannot run checks that verify their target, since it has no valid CA in checks.ca_file. If no node "
     "has one, instances whose port is open keep their last status";
@@ -148,25 +145,13 @@ void CheckedInstances::await_room(CheckedWrite write) {
 /// Executes a registration that was held, and then the commands behind it.
 void CheckedInstances::release(CheckedWrite write) {
   const auto behind = held_.extract(core::key_of_command(write.command));
-  pass_on(std::move(write));
+  registry_.execute_now(std::move(write.caller), std::move(write.command), write.confirm, std::move(write.done));
   for (const auto& next : behind.mapped()) after_earlier_writes(behind.key(), next);
 }
 
-void CheckedInstances::pass_on(CheckedWrite write) {
-  if (!store_.has_disk())
-    write.done = [this, done = std::move(write.done)](core::Outcome outcome) {
-      outcome.only_in_memory = core::executed(outcome.result);
-      if (outcome.only_in_memory && !std::exchange(has_warned_, true)) log_->warn("{}", only_in_memory);
-      done(std::move(outcome));
-    };
-  registry_.execute_now(std::move(write.caller), std::move(write.command), write.confirm, std::move(write.done));
-}
-
 std::vector<std::string> CheckedInstances::warnings() const {
-  std::vector<std::string> out;
-  if (!store_.has_disk() && registry_.gauges().checked_instances > 0) out.emplace_back(only_in_memory);
-  if (registry_.monotonic() < lacks_authorities_until_) out.emplace_back(lacks_authorities);
-  return out;
+  if (registry_.monotonic() >= lacks_authorities_until_) return {};
+  return {std::string(lacks_authorities)};
 }
 
 std::vector<parts::Metric> CheckedInstances::metrics() const {

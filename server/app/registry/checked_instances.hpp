@@ -44,7 +44,6 @@ class CheckedInstances final : public parts::Reporter, CheckHandler {
                                                  const std::vector<model::IpAddress>& addresses) const;
   void await_room(CheckedWrite write);
   void release(CheckedWrite write);
-  void pass_on(CheckedWrite write);
   net::Checker& checker();
 
   boost::asio::io_context& loop_;
@@ -54,7 +53,6 @@ class CheckedInstances final : public parts::Reporter, CheckHandler {
   net::Checker::Networks allow_;
   net::CheckTlsPtr tls_;
   core::Monotonic lacks_authorities_until_ = core::Monotonic::min();  ///< the end of that warning
-  bool has_warned_ = false;
   /// For each registration that waits for its name or for the disk, the commands for that instance that came later.
   std::map<core::Key, std::vector<std::function<void()>>> held_;
   std::optional<net::Checker> checker_;

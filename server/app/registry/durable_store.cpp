@@ -10,6 +10,8 @@
 #include <string_view>
 #include <utility>
 
+#include <boost/asio/post.hpp>
+
 #include "server/app/process/file_reports.hpp"
 #include "server/app/registry/saved_state.hpp"
 #include "server/core/encoding/dated_writes.hpp"
@@ -41,12 +43,26 @@ std::string not_stored_text(const std::string& problem) {
 }  // namespace
 
 DurableStore::DurableStore(boost::asio::io_context& loop, Log& log, RegistryLoop& registry,
-                           const std::string& data_directory, bool is_damaged)
-    : loop_(loop), log_(log), registry_(registry), data_directory_(data_directory), hang_alarm_(loop) {
-  if (data_directory.empty()) return;
-  database_.emplace(data_directory, is_damaged);
+                           const config::Settings& settings, bool is_damaged)
+    : loop_(loop), log_(log), registry_(registry), data_directory_(settings.data_dir), hang_alarm_(loop) {
+  if (settings.in_memory) return;
+  if (data_directory_.empty()) {
+    fail_all_saves();
+    return;
+  }
+  database_.emplace(data_directory_, is_damaged);
   registry_.on_save([this](core::Save entries) { save_records(std::move(entries)); });
   watch_room();
+}
+
+void DurableStore::fail_all_saves() {
+  registry_.on_save([this](const core::Save&) {
+    boost::asio::post(loop_, [this] { registry_.notify(core::DiskReport::not_saved); });
+  });
+  boost::asio::post(loop_, [this] {
+    report_unusable(
+        "it cannot create its default data directory. Give it --data-dir, or --in-memory if it is for tests");
+  });
 }
 
 /// So the peers know of a full disk before they rely on it.

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "config/settings.hpp"
 #include "server/app/process/background.hpp"
 #include "server/app/process/log.hpp"
 #include "server/app/registry/registry_loop.hpp"
@@ -19,11 +20,11 @@ namespace muster::app {
 /// callbacks run there too.
 class DurableStore final : public parts::Reporter {
  public:
-  /// The references must outlive this object. If `data_directory` is empty, nothing is stored.
-  DurableStore(boost::asio::io_context& loop, Log& log, RegistryLoop& registry, const std::string& data_directory,
+  /// The references must outlive this object. A node that should store, but has no data directory, acts like one whose
+  /// disk fails.
+  DurableStore(boost::asio::io_context& loop, Log& log, RegistryLoop& registry, const config::Settings& settings,
                bool is_damaged);
 
-  bool has_disk() const { return database_.has_value(); }
   /// Calls `done` when the core knows whether the disk is full, so that it can refuse a registration before its effect.
   void check_room(std::function<void()> done);
   /// Call it when this snapshot is on the disk. From time to time, it drops the rows that it makes needless.
@@ -36,6 +37,7 @@ class DurableStore final : public parts::Reporter {
  private:
   using Finished = std::function<void(const store::Problem&)>;
   void run(std::function<store::Problem()> job, Finished finished);
+  void fail_all_saves();
   void watch_room();
   void save_records(core::Save entries);
   store::Problem write(const std::vector<core::EntryPtr>& entries);

@@ -249,7 +249,6 @@ struct Outcome {
   std::string limit = {};            ///< the setting that was reached
   std::string other_host = {};       ///< address and port of another host that uses the same id
   std::string unresolved_name = {};  ///< a host name that a check needs; not a result of the core
-  bool only_in_memory = false;       ///< the instance is checked, and the node has no disk; not a result of the core
   bool not_stored = false;           ///< the write has taken effect, but no disk has confirmed it
   bool lease_raised = false;         ///< the requested duration was shorter than two intervals, and was raised to that
   std::vector<Result> items = {};    ///< the result for each key of RenewMany

@@ -87,7 +87,7 @@ class FilledNode(Musterd):
 
     def command(self):
         ports = [word for api in ("consul", "nacos", "dns") for word in (f"--{api}-listen", "127.0.0.1:0")]
-        return [str(find_musterd()), "--listen", f"127.0.0.1:{self.port}", *ports]
+        return [str(find_musterd()), "--listen", f"127.0.0.1:{self.port}", "--in-memory", *ports]
 
     def whole_environment(self):
         settings = {"http_trusted_proxies": "127.0.0.1", "crash_detection_enabled": "false", "lease_interval_s": "1200",

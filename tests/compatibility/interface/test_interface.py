@@ -95,6 +95,7 @@ class Settings(unittest.TestCase):
         recorded = (interface.RECORDED / "settings.toml").read_text(encoding="utf-8").splitlines(keepends=True)
         kept = "".join(line for line in recorded if line.partition(" = ")[0] not in breaks.listed("settings"))
         path = Path(self.enterContext(tempfile.TemporaryDirectory()), "settings.toml")
+        kept = kept.replace('data_dir = ""', f'data_dir = "{path.parent}"')  # an empty one is shown as its default
         path.write_text(kept, encoding="utf-8")
         settings = re.findall(r" = (.*?)  # environment (\w+)\n", kept)
         self.assertGreater(len(settings), 50)

@@ -222,14 +222,6 @@ class SettingsTest(CheckTest):
             self.put(node, "a", {**NO_CHECK, "port": 1}, 200)
             self.assertIn(b"\nmuster_checked_instances 1\n", node.get("/metrics").raw)
 
-    def test_a_node_without_a_data_directory_warns(self):
-        node = musterd.Daemon()
-        node.data_dir = ""
-        with node:
-            self.assertIn("data_dir", self.put(node, "a", NO_CHECK)["warnings"][0])
-            self.assertIn("data_dir", str(node.get("/v1/node").json()["warnings"]))
-            node.wait_for_log("warn.*no data_dir")
-
 
 class ClusterTest(CheckTest):
     def test_every_node_shows_who_saw_a_failure_and_a_takeover_keeps_it(self):

@@ -336,3 +336,21 @@ TEST_CASE("a file that cannot be read is refused with the reason") {
   const auto directory = read_file("/");
   CHECK_THAT(std::get<std::string>(directory), Catch::Contains("cannot be read"));
 }
+
+TEST_CASE("of data_dir and in_memory, the one from the stronger source counts") {
+  Inputs inputs = file("data_dir = \"data\"");
+  inputs.environment = {{"MUSTER_IN_MEMORY", "true"}};
+  CHECK(good(inputs).settings.in_memory);
+  CHECK(good(inputs).settings.data_dir.empty());
+  inputs.flags = {{"data_dir", "--data-dir", std::string("other")}};
+  CHECK_FALSE(good(inputs).settings.in_memory);
+  CHECK(good(inputs).settings.data_dir == "other");
+  CHECK_THAT(problem(file("data_dir = \"data\"\nin_memory = true")), Catch::Contains("set only one of them"));
+}
+
+TEST_CASE("a node with port 0 stores only if it is told to") {
+  const std::string any_port = "listen = \"127.0.0.1:0\"\n";
+  CHECK(good(file(any_port)).settings.in_memory);
+  CHECK_FALSE(good(file(any_port + "data_dir = \"data\"")).settings.in_memory);
+  CHECK_FALSE(good({}).settings.in_memory);
+}

@@ -82,6 +82,7 @@ TEST_CASE("the Nacos API's defaults are those of the configuration") {
 static bool acts_itself(std::string_view name) {
   for (const char* own : {"listen",
                           "data_dir",
+                          "in_memory",
                           "insecure",
                           "cluster.peers",
                           "cluster.peers_file",
