@@ -58,7 +58,7 @@ set(CPACK_DEBIAN_ENABLE_COMPONENT_DEPENDS ON)
 set(CPACK_DEBIAN_MUSTERD_PACKAGE_NAME musterd)
 set(CPACK_DEBIAN_MUSTERD_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_MUSTERD_PACKAGE_DEPENDS "adduser, openssl")
-set(CPACK_DEBIAN_MUSTERD_PACKAGE_RECOMMENDS "curl, logrotate")
+set(CPACK_DEBIAN_MUSTERD_PACKAGE_RECOMMENDS "ca-certificates, curl, logrotate")
 set(CPACK_DEBIAN_MUSTERD_DESCRIPTION "service registry for Eureka, Nacos and Consul clients
 Services register, keep their lease alive with heartbeats, and find each other.
 musterd serves the clients of Eureka, Nacos and Consul, and has a plain HTTP API

@@ -10,6 +10,5 @@ target_sources(muster_proto PRIVATE
   read.cpp
   read_check.cpp
   scalars.cpp
-  verification.cpp
   write.cpp
 )

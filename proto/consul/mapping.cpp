@@ -181,8 +181,8 @@ void normalize(Service& service, bool keeps_loopback) {
         check.host == "127.0.0.1" || check.host == "::1" || model::equal_ignoring_case(check.host, "localhost");
     const bool is_local = names_loopback || (address && model::is_unspecified(*address));
     if (names_loopback && check.host != service.address) keep_host_header(check);
-    const bool is_requested = check.verification_wish != model::Check::VerificationWish::no_request;
-    if (is_requested && names_loopback && check.options.verified_name.empty()) check.options.verified_name = check.host;
+    if (check.options.verifies && names_loopback && check.options.verified_name.empty())
+      check.options.verified_name = check.host;
     if (is_local && !keeps_loopback) check.host.clear();
     if (is_local && keeps_loopback && check.host != "::1") check.host = "127.0.0.1";
     if (model::equal_ignoring_case(check.host, service.address)) check.host.clear();

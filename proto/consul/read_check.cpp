@@ -5,7 +5,6 @@
 #include <chrono>
 
 #include "proto/consul/scalars.hpp"
-#include "proto/consul/verification.hpp"
 #include "proto/model/base64.hpp"
 #include "proto/model/hex.hpp"
 #include "proto/model/percent.hpp"
@@ -69,7 +68,6 @@ class CheckReader {
   bool target(Element value, CheckKind kind);
   bool method(Element value);
   bool headers(Element value);
-  bool skip_verify(Element value);
   void finish_run();
 
   FieldReader& in_;
@@ -77,7 +75,7 @@ class CheckReader {
   Span ttl_{0}, interval_{0}, timeout_{0}, remove_after_{0};
   std::string user_info_;
   bool tcp_uses_tls_ = false;
-  Check::VerificationWish verification_wish_ = Check::VerificationWish::unsaid;
+  bool skips_verification_ = false;
 };
 
 /// A number counts nanoseconds.
@@ -142,14 +140,6 @@ bool CheckReader::headers(Element value) {
   });
 }
 
-bool CheckReader::skip_verify(Element value) {
-  bool skips = false;
-  if (v1::Faults ignored; !v1::read_boolean(value, in_.field(), skips, ignored))
-    return in_.boolean_or_warn(value, skips);
-  verification_wish_ = skips ? Check::VerificationWish::skip : Check::VerificationWish::verify;
-  return true;
-}
-
 bool CheckReader::field(const std::string& name, Element value) {
   CheckOptions& options = out_.options;
   if (name == "id" || name == "checkid") return is_unset(value) || in_.text(value, out_.id);
@@ -174,7 +164,7 @@ bool CheckReader::field(const std::string& name, Element value) {
   if (name == "failuresbeforewarning") return in_.count_or_warn(value, options.failures_to_warn);
   if (name == "failuresbeforecritical") return in_.count_or_warn(value, options.failures_to_fail);
   if (name == "outputmaxsize") return in_.warn_if_set(value, "is ignored: a note keeps 256 bytes, and a response none");
-  if (name == "tlsskipverify") return skip_verify(value);
+  if (name == "tlsskipverify") return in_.boolean_or_warn(value, skips_verification_);
   // These two belong to kinds that are refused.
   if (name == "h2pingusetls" || name == "shell") return true;
   if ((name == "namespace" || name == "partition") && v1::trimmed_text(value) == "default") return true;
@@ -213,7 +203,7 @@ void CheckReader::finish_run() {
   options.timeout_ms = exact_ms(timeout_, out_.timeout_s);
   if (tcp_uses_tls_ && out_.kind == CheckKind::tcp) options.transport = CheckOptions::Transport::tls;
   // A plain HTTP check may be redirected to HTTPS, and a gRPC check uses TLS at a secure port.
-  if (uses_tls(out_) || out_.kind != CheckKind::tcp) out_.verification_wish = verification_wish_;
+  options.set_verification(!skips_verification_ && (tcp_uses_tls_ || out_.kind != CheckKind::tcp));
   if (options.failures_to_warn > std::max(options.failures_to_fail, 1U))
     in_.warn("FailuresBeforeWarning", "has no effect: it is higher than FailuresBeforeCritical");
   out_.starts_passed = !out_.fails();

@@ -45,7 +45,7 @@ constexpr std::array<StatusWords, 8> status_words{{
     {CheckOutcome::bad_response, CheckResult::tls_failed,
      "the TLS handshake failed: the port is open, but gives no response that completes it"},
     {CheckOutcome::bad_response, CheckResult::untrusted_certificate,
-     "the TLS handshake failed: the certificate cannot be verified with checks.ca_file"},
+     "the TLS handshake failed: the certificate cannot be verified with checks.ca_file or the system's CAs"},
     {CheckOutcome::bad_response, CheckResult::certificate_of_other_name,
      "the TLS handshake failed: the certificate is for another name or address"},
     {CheckOutcome::bad_response, CheckResult::outdated_certificate,
@@ -135,6 +135,7 @@ void read_named_word(std::string_view word, Check& out) {
   if (is("body")) options.body = unescaped_value(value);
   if (is("verification")) options.verifies = value == "1";
   if (is("verified_name")) options.verified_name = unescaped_value(value);
+  if (is("system_cas")) options.trusts_system = value == "1";
   if (!is_known) out.unread.append(" ").append(word);
 }
 
@@ -177,6 +178,7 @@ std::string stored_check(const Check& check) {
   // New words come last, where a release that does not know them writes them too.
   add_number("verification", check.options.verifies);
   add_word(out, "verified_name", check.options.verified_name);
+  add_number("system_cas", check.options.trusts_system);
   return out.append(check.unread);
 }
 

@@ -49,7 +49,9 @@ struct CheckOptions {
   std::string body = {};
   bool verifies = false;           ///< the certificate of the target; it is decided when the check is registered
   std::string verified_name = {};  ///< the host that the definition named, if the nodes connect to another in its place
+  bool trusts_system = false;      ///< the system's CAs count too; not for the checks that 0.7.0 has stored
 
+  void set_verification(bool wanted) { verifies = trusts_system = wanted; }
   bool operator==(const CheckOptions&) const = default;
 };
 
@@ -82,10 +84,6 @@ struct Check {
 
   CheckOptions options = {};
   std::string unread = {};  ///< what a later release has added, or all of an unknown check; it is stored again as it is
-
-  /// What a request has said about verification. It is never stored: an API turns it into `options.verifies`.
-  enum class VerificationWish : std::uint8_t { no_request, unsaid, verify, skip };
-  VerificationWish verification_wish = VerificationWish::no_request;
 
   std::chrono::milliseconds interval() const {
     return options.interval_ms != 0 ? std::chrono::milliseconds(options.interval_ms) : std::chrono::seconds(interval_s);

@@ -61,6 +61,7 @@ bool read_check(Element value, RequestedCheck& out, Faults& faults) {
     return faults.add("check.service", "is allowed only with the kind grpc");
   if (check.options.verifies && check.kind != CheckKind::https && check.kind != CheckKind::grpc)
     return faults.add("check.verify", "is allowed only with the kinds https and grpc");
+  check.options.set_verification(check.options.verifies);
   if (!is_http) check.path = service;
   if (is_http && check.path.empty()) check.path = "/";
   if (is_http && !check.path.starts_with('/'))

@@ -7,7 +7,6 @@
 #include "proto/consul/filter/filter.hpp"
 #include "proto/consul/mapping.hpp"
 #include "proto/consul/read.hpp"
-#include "proto/consul/verification.hpp"
 
 namespace {
 
@@ -35,13 +34,12 @@ void try_filter(const std::string& text, ItemForm form) {
   }
 }
 
-void try_definition(const std::string& text, bool has_authorities) {
+void try_definition(const std::string& text) {
   consul::Service service;
   const consul::Reading reading = consul::read_service(text, 32, service);
   require(model::is_header_line("Muster-Warning: " + reading.warnings));
   if (reading.error || service.address.empty()) return;
   consul::normalize(service, /*keeps_loopback=*/false);
-  for (model::Check& check : service.checks) consul::decide_verification(check, has_authorities);
   model::Instance instance;
   if (consul::to_instance(service, {}, instance)) return;
   require(consul::service_of(consul::key_of(service), *model::pack(instance), nullptr).checks == service.checks);
@@ -54,6 +52,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (const ItemForm form :
        {ItemForm::service, ItemForm::health_entry, ItemForm::catalog_entry, ItemForm::check, ItemForm::node})
     try_filter(text, form);
-  for (const bool has_authorities : {false, true}) try_definition(text, has_authorities);
+  try_definition(text);
   return 0;
 }

@@ -28,7 +28,6 @@ struct Settings {
   bool shared_agent = false;
   bool alias_odd_names = true;
   bool may_check_loopback = false;
-  bool can_verify_checks = false;  ///< the node has checks.ca_file
   std::string version;
   model::InstanceLimits instance;
   std::size_t body_bytes_max = 1 << 20;  ///< after decompression

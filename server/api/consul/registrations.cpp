@@ -4,7 +4,6 @@
 
 #include "proto/consul/mapping.hpp"
 #include "proto/consul/scalars.hpp"
-#include "proto/consul/verification.hpp"
 #include "server/api/common/check_refusal.hpp"
 #include "server/api/common/command_batch.hpp"
 #include "server/api/consul/listed.hpp"
@@ -201,21 +200,8 @@ void Writes::put_with_known_checks(const ExchangePtr& exchange, wire::Service se
   put(exchange, std::move(service), replaces || moves ? nullptr : edit, replaced);
 }
 
-void Writes::decide_verification(Exchange& exchange, wire::Service& service) {
-  const std::string warning =
-      "TLSSkipVerify is ignored: the node has no checks.ca_file, so no certificate is verified.";
-  for (model::Check& check : service.checks) {
-    if (wire::decide_verification(check, settings_.can_verify_checks)) continue;
-    access_.warn(*exchange.request.caller, "Consul field " + in_quotes("TLSSkipVerify") + " not fully honoured",
-                 warning);
-    if (exchange.warnings.find(warning) == std::string::npos)
-      exchange.warnings.append(exchange.warnings.empty() ? "" : " ").append(warning);
-  }
-}
-
 void Writes::put(const ExchangePtr& exchange, wire::Service service, std::shared_ptr<const core::CheckEdit> edit,
                  const Replaced& replaced) {
-  decide_verification(*exchange, service);
   model::Instance instance;
   if (const auto error = wire::to_instance(service, settings_.instance, instance)) {
     access_.note_refused_registration(exchange->request, wire::key_of(service), setting_refusal(*error));

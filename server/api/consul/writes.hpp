@@ -99,7 +99,6 @@ class Writes {
                            const Replaced& replaced);
   void change_checks(const ExchangePtr& exchange, const core::Key& key, const std::string& check_id,
                      const std::function<void(wire::Service&)>& change);
-  void decide_verification(Exchange& exchange, wire::Service& service);
   void put(const ExchangePtr& exchange, wire::Service service, std::shared_ptr<const core::CheckEdit> edit,
            const Replaced& replaced = {});
   void report(const ExchangePtr& exchange, model::CheckState state, std::string_view note);

@@ -4,7 +4,6 @@
 
 #include "proto/v1/write.hpp"
 #include "server/api/v1/problems.hpp"
-#include "server/api/v1/registration.hpp"
 #include "server/core/values/checked_record.hpp"
 
 namespace muster::api::v1 {
@@ -22,11 +21,11 @@ std::optional<Problem> check_target_problem(const core::Register& command, const
 }  // namespace
 
 void respond_to_dry_run(const ExchangePtr& exchange, Registry& registry, const Settings& settings,
-                        core::Register command, bool verification_dropped) {
+                        core::Register command) {
   if (!registry.ready()) return exchange->respond(problem_response(not_ready_problem()));
   if (const auto problem = check_target_problem(command, settings))
     return exchange->respond(problem_response(*problem));
-  auto done = [exchange, verification_dropped, wanted = std::move(command)](const core::Outcome& outcome) {
+  auto done = [exchange, wanted = std::move(command)](const core::Outcome& outcome) {
     Response response;
     response.status = 202;
     response.content_type = json_type;
@@ -40,7 +39,6 @@ void respond_to_dry_run(const ExchangePtr& exchange, Registry& registry, const S
     }
     out.key("after");
     muster::v1::write_registration(out, *wanted.payload, wanted.reported);
-    if (verification_dropped) out.key("warnings").open_array().text(dropped_verification_warning).close_array();
     out.close_object();
     exchange->respond(std::move(response));
   };

@@ -7,6 +7,6 @@ namespace muster::api::v1 {
 
 /// Responds to a registration with `dry_run`: with what is registered, and with what would be. Writes nothing.
 void respond_to_dry_run(const ExchangePtr& exchange, Registry& registry, const Settings& settings,
-                        core::Register command, bool verification_dropped);
+                        core::Register command);
 
 }  // namespace muster::api::v1

@@ -26,7 +26,6 @@ struct Settings {
   WatchSettings watch;
   std::vector<model::IpNetwork> trusted_proxies;  ///< Apis copies them from FilterSettings
   std::vector<model::IpNetwork> checks_allow;
-  bool can_verify_checks = false;  ///< the node has checks.ca_file
 };
 
 /// The native API under /v1/. Runs on the loop of its sessions.

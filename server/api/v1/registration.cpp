@@ -40,12 +40,6 @@ void note_refusal_by_setting(Access& access, const Request& request,
     access.note_refused_request(request, unknown_address_refusal());
 }
 
-bool drop_verification(model::Instance& instance) {
-  bool was_asked = false;
-  for (model::Check& check : instance.checks) was_asked |= std::exchange(check.options.verifies, false);
-  return was_asked;
-}
-
 std::string pick_id(const model::Instance& instance) {
   if (instance.port.number == 0) return random_id();
   const bool is_ipv6 = instance.address.find(':') != std::string::npos;
@@ -68,7 +62,6 @@ std::vector<std::string> warnings_of(const core::Key& key, const Requested& requ
     warnings.emplace_back("The name of the service has blanks around it, so callers do not find it without them.");
   if (!outcome.other_host.empty()) warnings.push_back(conflict_text(outcome, may_read));
   if (!outcome.unresolved_name.empty()) warnings.push_back(unresolved_name_warning(outcome));
-  if (requested.verification_dropped) warnings.emplace_back(dropped_verification_warning);
   if (requested.got_proxy_address)
     warnings.push_back("address is " + std::string(recorded_address) +
                        ", which is in http.trusted_proxies. If the instance runs elsewhere, send address, or let the "

@@ -20,17 +20,11 @@ std::string pick_id(const model::Instance& instance);
 void note_refusal_by_setting(Access& access, const Request& request,
                              const muster::v1::Read<muster::v1::Registration>& read);
 
-/// For a node without a CA. Turns off the verification that the check asks for. Returns whether it has done so.
-bool drop_verification(model::Instance& instance);
-inline constexpr std::string_view dropped_verification_warning =
-    "check.verify is ignored: the node has no checks.ca_file, so no certificate is verified.";
-
 /// What the client requested. warnings_of() compares it with what was registered.
 struct Requested {
   model::LeaseRequest lease;
   bool address_given = false;
   bool got_proxy_address = false;  ///< the address is that of a trusted proxy, which named no client
-  bool verification_dropped = false;
 };
 
 /// One sentence for each difference between what the client requested and what was registered.

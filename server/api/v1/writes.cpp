@@ -147,18 +147,15 @@ void Writes::register_instance(const ExchangePtr& exchange) {
   command.key = exchange->key;
   if (!context.id) command.key.id = pick_id(registration->instance);
   registration->instance.node_choice = model::NodeChoice::avoids_isolated;
-  const bool verification_dropped = !settings_.can_verify_checks && drop_verification(registration->instance);
   command.payload = model::pack(registration->instance);
   command.reported = registration->status;
   command.lease = registration->lease;
   command.incarnation = registration->incarnation;
   command.takes_only_spare_room = options.spare;
-  if (options.dry_run)
-    return respond_to_dry_run(exchange, registry_, settings_, std::move(command), verification_dropped);
+  if (options.dry_run) return respond_to_dry_run(exchange, registry_, settings_, std::move(command));
   const Requested requested{
       registration->lease, registration->address_given,
-      !registration->address_given && is_from_silent_proxy(exchange->request, settings_.trusted_proxies),
-      verification_dropped};
+      !registration->address_given && is_from_silent_proxy(exchange->request, settings_.trusted_proxies)};
   auto done = [this, exchange, options, requested, key = command.key, sent = command.payload,
                address = registration->instance.address](core::Outcome outcome) {
     if (const auto problem = options.spare ? spare_room_problem(outcome) : outcome_problem(outcome))

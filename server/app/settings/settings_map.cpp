@@ -99,7 +99,6 @@ api::v1::Settings v1_settings(const config::Settings& settings) {
   out.renew_batch_max = settings.v1.renew_batch;
   out.reason_bytes_max = settings.v1.reason_bytes;
   out.checks_allow = networks(settings.checks.allow);
-  out.can_verify_checks = !settings.checks.ca_file.empty();
   out.watch.watchers_max = settings.v1.watchers;
   out.watch.per_identity_max = settings.v1.watchers_per_identity;
   out.watch.services_max = settings.v1.watched_services;

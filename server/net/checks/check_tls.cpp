@@ -47,7 +47,8 @@ CheckTls::CheckTls()
   SSL_CTX_set_security_level(verifying_.get(), 1);  // no MD5 or SHA-1 in certificates
   SSL_CTX_ctrl(verifying_.get(), SSL_CTRL_SET_MIN_PROTO_VERSION, TLS1_2_VERSION, nullptr);
   SSL_CTX_set_verify(verifying_.get(), SSL_VERIFY_PEER, nullptr);
-  X509_STORE_set_flags(SSL_CTX_get_cert_store(verifying_.get()), X509_V_FLAG_PARTIAL_CHAIN);  // CAs need not be roots
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(verifying_.get()),
+                              X509_V_FLAG_PARTIAL_CHAIN);  // CAs need not be roots
   for (SSL_CTX* const context : {lenient_.get(), verifying_.get()})
     SSL_CTX_set_options(context, SSL_OP_ALL | SSL_OP_LEGACY_SERVER_CONNECT | SSL_OP_NO_COMPRESSION);
   SSL_CTX_set_options(verifying_.get(), SSL_OP_NO_RENEGOTIATION);
@@ -73,7 +74,23 @@ std::variant<CheckTlsPtr, std::string> CheckTls::from(const Files& files) {
   return out;
 }
 
-bool CheckTls::can_verify(CertificateTime now) const {
+/// Those of the file and of the system. Reading the latter takes time and memory, so only a check that needs them does.
+X509_STORE* CheckTls::all_authorities() const {
+  std::call_once(system_is_read_, [this] {
+    all_authorities_ = {X509_STORE_new(), X509_STORE_free};
+    if (!all_authorities_) throw std::bad_alloc();
+    X509_STORE_set_default_paths(all_authorities_.get());
+    for (const Certificate& authority : authorities_) X509_STORE_add_cert(all_authorities_.get(), authority.get());
+    ERR_clear_error();  // a system may have no CAs
+  });
+  return all_authorities_.get();
+}
+
+bool CheckTls::can_verify(const model::CheckOptions& options, CertificateTime now) const {
+  return authorities_.empty() ? options.trusts_system : has_valid_authority(now);
+}
+
+bool CheckTls::has_valid_authority(CertificateTime now) const {
   return std::ranges::any_of(authorities_,
                              [&](const Certificate& one) { return why_outdated(one.get(), now).empty(); });
 }
@@ -88,7 +105,7 @@ std::string CheckTls::certificate_flaw(CertificateTime now) const {
 
 std::vector<std::string> CheckTls::warnings(CertificateTime now) const {
   std::vector<std::string> out;
-  if (!authorities_.empty() && !can_verify(now))
+  if (!authorities_.empty() && !has_valid_authority(now))
     out.push_back("checks.ca_file has no valid CA: the first " + why_outdated(authorities_.front().get(), now));
   if (const std::string flaw = certificate_flaw(now); !flaw.empty())
     out.push_back(flaw + ". Checks do not present it, so replace it");
@@ -119,6 +136,7 @@ SSL* CheckTls::new_session(const core::CheckTarget& target) const {
   const bool verifies = target.check.options.verifies;
   std::unique_ptr<SSL, void (*)(SSL*)> session(SSL_new((verifies ? verifying_ : lenient_).get()), SSL_free);
   if (!session) throw std::bad_alloc();
+  if (target.check.options.trusts_system) SSL_ctrl(session.get(), SSL_CTRL_SET_VERIFY_CERT_STORE, 1, all_authorities());
   if (verifies && !expect_name(session.get(), target)) SSL_set_verify(session.get(), SSL_VERIFY_PEER, refuse_any_name);
   if (std::string name = tls_name_of(target); !name.empty())
     SSL_ctrl(session.get(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
@@ -135,7 +153,7 @@ std::optional<model::CheckResult> verification_failure(const SSL* session) {
     return CheckResult{CheckOutcome::bad_response, CheckResult::certificate_of_other_name};
   if (error != X509_V_ERR_CERT_HAS_EXPIRED && error != X509_V_ERR_CERT_NOT_YET_VALID)
     return CheckResult{CheckOutcome::bad_response, CheckResult::untrusted_certificate};
-  // The chain ends with a CA of this node's file.
+  // The chain ends with a CA that this node trusts.
   const STACK_OF(X509)* const chain = SSL_get0_verified_chain(session);
   if (const int size = sk_X509_num(chain);
       size > 1 && !why_outdated(sk_X509_value(chain, size - 1), present_second()).empty())

@@ -2,6 +2,7 @@
 
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -33,8 +34,8 @@ class CheckTls {
   /// Returns the result, or a message that names the setting of the wrong file.
   static std::variant<CheckTlsPtr, std::string> from(const Files& files);
 
-  /// Whether it has a CA that is valid.
-  bool can_verify(CertificateTime now) const;
+  /// False if the check needs `checks.ca_file` and there is none, or if that file has no valid CA.
+  bool can_verify(const model::CheckOptions& options, CertificateTime now) const;
   /// Why targets would refuse the client certificate. Empty if they would not, or if there is none.
   std::string certificate_flaw(CertificateTime now) const;
   /// What cannot be used.
@@ -50,11 +51,16 @@ class CheckTls {
  private:
   using Context = std::unique_ptr<SSL_CTX, void (*)(SSL_CTX*)>;
 
+  bool has_valid_authority(CertificateTime now) const;
+  X509_STORE* all_authorities() const;
+
   Context lenient_;
   Context verifying_;
   std::vector<Certificate> authorities_;
   std::vector<Certificate> chain_;
   std::vector<X509*> needed_;  ///< the part of `chain_` that must be valid
+  mutable std::once_flag system_is_read_;
+  mutable std::unique_ptr<X509_STORE, void (*)(X509_STORE*)> all_authorities_{nullptr, nullptr};
 };
 
 /// Why the certificate of the target was refused. None if it was not.

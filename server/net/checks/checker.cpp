@@ -332,7 +332,7 @@ class Checker::Worker : public std::enable_shared_from_this<Worker> {
   awaitable<CheckResult> attempt(CheckConnection& connection, const core::CheckTarget& target, std::string& location) {
     if (target.tls) {
       // What this node lacks says nothing about an instance whose port is open. The other nodes are asked instead.
-      if (target.check.options.verifies && !tls_->can_verify(present_second()))
+      if (target.check.options.verifies && !tls_->can_verify(target.check.options, present_second()))
         co_return CheckResult{CheckOutcome::not_allowed, CheckResult::no_authorities};
       const bool secured = co_await connection.shake_hands(tls_, target);
       if (!secured) co_return connection.failure();

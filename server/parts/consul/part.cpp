@@ -142,7 +142,6 @@ class ConsulPart final : public Part {
                       .shared_agent = own.shared_agent,
                       .alias_odd_names = own.alias_odd_names,
                       .may_check_loopback = model::may_check(ip_of("127.0.0.1"), *allow_),
-                      .can_verify_checks = !settings.checks.ca_file.empty(),
                       .version = surroundings_.version,
                       .instance = settings.instance,
                       .body_bytes_max = settings.http.inflated_body_bytes,

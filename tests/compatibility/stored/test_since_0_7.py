@@ -144,6 +144,14 @@ class Verification(Recorded):
             self.check_with(daemon, theirs, {"verifies": "cannot be verified", "skips": "passed"})
             self.check_with(daemon, ours, {"verifies": "passed", "skips": "passed"})
 
+    def test_they_do_not_turn_to_the_cas_of_the_system(self) -> None:
+        ours, theirs = (Authority(self.folder / name, name) for name in ("ours", "theirs"))
+        without_file = verification.config(ours).partition("checks.ca_file")[0]
+        for config, detail in ((verification.config(ours), "cannot be verified"), (without_file, "has no valid CA")):
+            with musterd.Daemon(config=config, data_dir=str(self.folder / "data"),
+                                environment={"SSL_CERT_FILE": theirs.file}) as daemon:
+                self.check_with(daemon, theirs, {"verifies": detail, "skips": "passed"})
+
     def test_the_checks_in_the_snapshot_verify_as_was_decided(self) -> None:
         shutil.rmtree(self.folder / "data" / "checked")
         self.check_all()

@@ -41,8 +41,11 @@ class ChecksTest(unittest.TestCase):
     def trust(self, authority: Authority) -> None:
         replace(self.ca_file, Path(authority.file).read_text(encoding="ascii"))
 
-    def start(self, config: str) -> None:
-        self.node = self.enterContext(cluster.Node(cluster.free_port(), config=BASE + config))
+    def start(self, config: str, system: Authority | None = None) -> None:
+        """`system` takes the place of the system's CAs."""
+        node = cluster.Node(cluster.free_port(), config=BASE + config)
+        node.environment = {"SSL_CERT_FILE": system.file} if system else {}
+        self.node = self.enterContext(node)
 
     def restart(self, config: str) -> None:
         self.node.stop()
@@ -131,13 +134,30 @@ class Verification(ChecksTest):
             self.assertIn("check.verify", json.dumps(self.put("plain", target, kind=kind, verify=True)))
             self.assertEqual(self.node.ids("plain"), [])
 
+    def test_without_a_setting_the_cas_of_the_system_count(self) -> None:
+        self.start("", system=self.ours)
+        good, bad = self.target(self.ours), self.target(self.theirs)
+        for name, target in (("good", good), ("bad", bad)):
+            self.register(f"{name}-unsaid", target, Status="passing")
+            self.register(f"{name}-asks", target, TLSSkipVerify=False)
+            self.assertNotIn("warnings", self.put(f"{name}-native", target, verify=True))
+        for kind in ("unsaid", "asks", "native"):
+            self.expect(f"good-{kind}", "UP")
+            self.expect(f"bad-{kind}", "DOWN", UNTRUSTED)
+        self.assertEqual(bad.requests, [])
+
+    def test_the_file_adds_to_the_cas_of_the_system(self) -> None:
+        self.start(self.with_ca, system=self.theirs)
+        for name, authority in (("of-the-file", self.ours), ("of-the-system", self.theirs)):
+            self.register(name, self.target(authority))
+            self.expect(name, "UP")
+
     def test_only_a_registration_of_a_check_changes_it(self) -> None:
         self.start("")
         target = self.target(self.theirs)
-        self.register("early", target)
-        self.register("asks", target, TLSSkipVerify=False)
-        self.node.wait_for_log("TLSSkipVerify is ignored")
-        self.assertIn("check.verify is ignored", json.dumps(self.put("native", target, verify=True)))
+        for name in ("early", "asks"):
+            self.register(name, target, TLSSkipVerify=True)
+        self.put("native", target)
         self.restart(self.with_ca)
         consul = Consul(consul_port(self.node))
         consul.put("agent/check/register", {"Name": "ttl", "ServiceID": "early", "TTL": "10m"})
@@ -156,17 +176,6 @@ class Verification(ChecksTest):
         self.assertRegex(self.muster("why", "asks"), "Certificate +is verified")
         self.register("early", target, TLSSkipVerify=True)
         self.expect("early", "UP")
-
-    def test_apply_warns_without_a_ca_also_of_an_entry_that_it_keeps(self) -> None:
-        self.start("")
-        file = self.folder / "instances.json"
-        entry = {"service": "db", "id": "a", "address": "127.0.0.1", "port": self.target(self.ours).port,
-                 "check": {"kind": "https", "verify": True}}
-        file.write_text(json.dumps([entry]), encoding="ascii")
-        for result in ("register: done", "kept"):
-            output = self.muster("apply", str(file))
-            self.assertIn(result, output)
-            self.assertEqual(output.count("check.verify is ignored"), 1, output)
 
     def test_the_request_names_the_host_of_the_handshake(self) -> None:
         self.start(self.with_ca)
@@ -197,14 +206,14 @@ class Verification(ChecksTest):
         self.register("of-the-old", self.target(old), Status="passing")
         self.expect("of-the-old", "UP", NO_CA)
 
-    def test_a_node_without_the_ca_changes_no_status_and_sends_nothing(self) -> None:
+    def test_a_node_with_an_expired_ca_changes_no_status_and_sends_nothing(self) -> None:
         self.start(self.with_ca)
         target = self.target(self.ours)
         self.register("consul", target)
         self.put("native", target, verify=True)
         for name in ("consul", "native"):
             self.expect(name, "UP")
-        self.restart("")
+        self.trust(Authority(self.folder / "old", "old", days=1, begins_in_s=-200_000))
         self.expect("consul", "UP", NO_CA)
         target.requests.clear()
         for name in ("consul", "native"):
@@ -284,7 +293,7 @@ class Handshakes(ChecksTest):
             self.expect(name, status, detail)
 
     def test_a_node_with_an_unusable_certificate_starts_and_blames_no_target(self) -> None:
-        self.start(self.install(self.ours, days=1, begins_in_s=-200_000))
+        self.start(self.install(self.ours, days=1, begins_in_s=-200_000) + self.with_ca)
         self.node.wait_for_log("checks.certificate_file has a certificate that expired")
         unusable = "checks.certificate_file of the node has expired"
         for name, target, status, detail in (("required", self.asking(ssl.CERT_REQUIRED), "UP", unusable),

@@ -101,6 +101,7 @@ static bool acts_itself(std::string_view name) {
                           "tls.client_ca_file",
                           "access.tokens_file",
                           "audit.file",
+                          "checks.ca_file",
                           "checks.certificate_file",
                           "checks.key_file",
                           "cluster.allow",
@@ -157,7 +158,7 @@ TEST_CASE("every key changes the settings of a part of the program") {
     config::find_key("eureka.peers", parts::all_keys())->write(bridged, config::Texts{"http://10.0.0.1/"});
     add(app::api_settings(bridged).eureka.native_interval_s);
     add(v1.body_bytes_max), add(v1.depth_max), add(v1.renew_batch_max), add(v1.reason_bytes_max);
-    add(v1.watch.per_identity_max), add(v1.watch.names_max), add(v1.can_verify_checks);
+    add(v1.watch.per_identity_max), add(v1.watch.names_max);
     add(v1.watch.watchers_max), add(v1.watch.services_max), add(net.stream_timeout.count());
     add(nacos.connection_instances_max), add(nacos.connection_subscriptions_max), add(nacos.subscriptions_max);
     return out;
