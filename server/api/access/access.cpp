@@ -96,6 +96,7 @@ Access::Access(AccessSettings settings, Sources sources)
 
 void Access::reconfigure(AccessSettings settings) {
   settings_ = std::move(settings);
+  has_anonymous_roles_ = !settings_.anonymous.texts().empty();
   filters_.clear();
 }
 
@@ -241,6 +242,11 @@ bool Access::will_have_role(Request head, Role role) {
   head.caller = client_of(head);
   if (tokens_) authenticate(head);
   return has_role(head, role, {});
+}
+
+bool Access::is_identified(Request request) {
+  authenticate(request);
+  return identity_of(*request.connection) != nullptr;
 }
 
 std::optional<Problem> Access::describe(const Request& request, Standing& out) {

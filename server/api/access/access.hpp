@@ -156,6 +156,9 @@ class Access {
   /// Whether this author has the name of a token.
   bool is_known_author(std::string_view author) const;
   bool has_tokens() const { return tokens_ != nullptr; }
+  bool has_anonymous_roles() const { return has_anonymous_roles_; }
+  /// Whether admit() will find a valid token or certificate. Precondition: has_tokens().
+  bool is_identified(Request request);
   /// Call it after admit(). Refuses a token that is not valid, and a client that lacks a required certificate.
   std::optional<Problem> describe(const Request& request, Standing& out);
   /// Whether the last request of this connection would still be allowed to read, and the same services.
@@ -199,6 +202,7 @@ class Access {
   std::optional<Problem> limit_rate(const Request& request, Traffic traffic, Overload overload);
 
   AccessSettings settings_;
+  bool has_anonymous_roles_ = !settings_.anonymous.texts().empty();
   Sources sources_;
   std::shared_ptr<const Tokens> tokens_;
   std::uint64_t generation_ = 0;  ///< changes with the tokens, and when one expires

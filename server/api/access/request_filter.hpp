@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,10 +13,11 @@ namespace muster::api {
 struct FilterSettings {
   std::vector<model::IpNetwork> trusted_proxies;  ///< their `Forwarded` and `X-Forwarded-For` are trusted
   std::vector<std::string> public_origins;        ///< in the form that origin_of_url() returns
+  std::vector<std::string> own_names = {};        ///< see refuse_foreign_name()
 };
 
-/// Checks each request before an API handles it. Refuses writes that a browser sends for a page of another site. Behind
-/// a trusted proxy, replaces the caller by the client that the proxy names.
+/// Checks each request before an API handles it. Refuses what a browser sends for a page of another site. Behind a
+/// trusted proxy, replaces the caller by the client that the proxy names.
 class RequestFilter final : public Handler {
  public:
   /// The references must outlive this object. The settings may change between requests.
@@ -24,6 +26,8 @@ class RequestFilter final : public Handler {
   void handle(const Request& request, Responder& responder) override;
 
  private:
+  std::optional<Problem> refuse_rebinding(const Request& request);
+
   Handler& api_;
   Access& access_;
   const FilterSettings& settings_;

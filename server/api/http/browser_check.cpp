@@ -1,6 +1,7 @@
 #include "server/api/http/browser_check.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include "proto/model/ascii.hpp"
 #include "proto/model/ip_address.hpp"
@@ -14,25 +15,44 @@ bool is_write(Method method) {
   return method != Method::get && method != Method::head && method != Method::options;
 }
 
-bool means_loopback(std::string_view authority) {
-  const std::string_view host = model::split_url(authority).value_or(model::UrlParts()).host;
-  if (const auto address = model::parse_ip_address(host)) return model::is_loopback(*address);
-  std::string name = model::to_lower(host);
-  if (name.ends_with('.')) name.pop_back();
-  return name == "localhost" || name.ends_with(".localhost");
+/// A read over plain HTTP has neither `Origin` nor `Sec-Fetch-Site`. In some browsers a page can replace `User-Agent`,
+/// but it cannot remove `Accept-Language`, change `Accept-Encoding` or add `Sec-Fetch-Mode`. These tell it from the
+/// `fetch` of Node and Deno, which name a language too. PowerShell calls itself Mozilla, but not Gecko.
+bool is_from_browser(const Request& request) {
+  bool names_language = false, has_fetch_mode = false, encodes_like_browser = false;
+  for (const auto& [name, value] : request.headers) {
+    const auto is = [&](std::string_view wanted) {
+      return name.size() == wanted.size() && model::equal_ignoring_case(name, wanted);
+    };
+    if (is("Origin") || is("Sec-Fetch-Site")) return true;
+    if (value.starts_with("Mozilla/") && is("User-Agent") && value.contains("Gecko")) return true;
+    names_language = names_language || is("Accept-Language");
+    has_fetch_mode = has_fetch_mode || is("Sec-Fetch-Mode");
+    if (value.starts_with("gzip, deflate") || value.starts_with("identity"))  // the latter goes with `Range`
+      encodes_like_browser = encodes_like_browser || is("Accept-Encoding");
+  }
+  return names_language && encodes_like_browser && !has_fetch_mode;
 }
 
-bool is_on_loopback(const Request& request) {
-  if (!request.caller) return false;
-  const auto address = model::parse_ip_address(request.caller->address);
-  return address && model::is_loopback(*address);
+/// With HTTPS, the browser has verified that the name is the server's. Behind a proxy that ends TLS, `Sec-Fetch-Site`
+/// shows HTTPS: no page can add it.
+bool has_verified_name(const Request& request) {
+  return request.connection->secure || (request.caller->through_proxy && request.has_header("Sec-Fetch-Site"));
+}
+
+/// Whether no stranger can get this name in the public DNS. `name` is in lower case.
+bool is_private_name(std::string_view name) {
+  static constexpr std::array domains{".localhost", ".local", ".internal", ".home.arpa", ".svc"};
+  if (!name.empty() && !name.contains('.')) return true;
+  if (name.ends_with('.')) name.remove_suffix(1);
+  return name == "localhost" || std::ranges::any_of(domains, [&](const char* one) { return name.ends_with(one); });
 }
 
 Problem foreign(std::string_view field, std::string detail, std::string_view origin) {
   const std::string url = origin_of_url(origin.substr(0, shown_bytes_max));
   return {.status = 403,
           .type = "foreign-origin",
-          .title = "A page of another site may not write here",
+          .title = "A page of another site may not use this node",
           .detail = std::move(detail) + " If it is this node's own page, add " + (url.empty() ? "its URL" : url) +
                     " to the setting http.public_urls.",
           .field = std::string(field),
@@ -73,12 +93,19 @@ std::optional<Problem> refuse_foreign_page(const Request& request, std::span<con
     return foreign("Sec-Fetch-Site", "A browser sent this for " + page + ".", origin);
   if (site.empty() && !is_same_host(origin, host))
     return foreign("Origin", "A browser sent this for " + page + " and " + asked + ".", origin);
-  if (is_on_loopback(request) && !means_loopback(host))
-    return foreign("Host",
-                   "A browser sent this for " + page + ". It, or a proxy on this host, " + asked +
-                       ", which is not a name of loopback.",
-                   origin);
   return std::nullopt;
+}
+
+std::optional<Problem> refuse_foreign_name(const Request& request, std::span<const std::string> own_names) {
+  if (!is_from_browser(request) || has_verified_name(request)) return std::nullopt;
+  const std::string_view host = request.header("Host");
+  std::string name = model::to_lower(model::split_url(host).value_or(model::UrlParts()).host);
+  if (model::parse_ip_address(name) || is_private_name(name)) return std::nullopt;
+  if (name.ends_with('.')) name.pop_back();
+  if (!name.empty() && std::ranges::contains(own_names, name)) return std::nullopt;
+  const std::string shown(host.substr(0, shown_bytes_max));
+  return foreign("Host", "A browser asked this node as " + shown + ", which may be the name of another site.",
+                 "http://" + shown);
 }
 
 }  // namespace muster::api

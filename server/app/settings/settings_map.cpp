@@ -1,5 +1,9 @@
 #include "server/app/settings/settings_map.hpp"
 
+#include <boost/asio/ip/host_name.hpp>
+
+#include "proto/model/ascii.hpp"
+#include "proto/model/url_parts.hpp"
 #include "server/api/http/browser_check.hpp"
 #include "server/parts/parts.hpp"
 
@@ -74,6 +78,15 @@ api::FilterSettings filter_settings(const config::Settings& settings) {
   api::FilterSettings out;
   out.trusted_proxies = networks(settings.http.trusted_proxies);
   for (const std::string& url : settings.http.public_urls) out.public_origins.push_back(api::origin_of_url(url));
+  boost::system::error_code ignored;
+  std::vector<std::string> own{settings.listen, settings.cluster.advertise_url, boost::asio::ip::host_name(ignored)};
+  own.append_range(settings.http.public_urls);
+  own.append_range(settings.cluster.peers);
+  for (const std::string& url : own) {
+    std::string name = model::to_lower(model::split_url(url).value_or(model::UrlParts()).host);
+    if (name.ends_with('.')) name.pop_back();
+    out.own_names.push_back(std::move(name));
+  }
   return out;
 }
 

@@ -1,14 +1,20 @@
-#!/ usr / bin / env python3
-"""Goal: pages of other web sites cannot write, and the daemon records the address of a client behind a proxy.
+#!/usr/bin/env python3
+"""Goal: pages of other web sites get nothing, and the daemon records the address of a client behind a proxy.
 Method: one daemon listens on loopback for IPv4 and IPv6, and trusts 127.0.0.1 as a proxy. The tests send the headers of
 browsers and proxies."""
 import signal
 import sys
+import tempfile
+import unittest
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 import musterd
+
+# isort: split
+from credentials import Credentials
+from http_exchange import Connection
 
 EUREKA = {"instance": {"instanceId": "e", "app": "PAGES", "hostName": "h", "ipAddr": "10.0.0.1",
                        "dataCenterInfo": {"name": "MyOwn"}}}
@@ -71,6 +77,36 @@ class Callers(musterd.DaemonTest):
             daemon.signal(signal.SIGHUP)
             daemon.wait_for_log("reloaded changed=1")
             self.assertEqual(register(), 201)
+
+
+class Rebinding(unittest.TestCase):
+    PAGE = {"Host": "evil.example", "User-Agent": "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0"}
+
+    def test_a_page_under_another_name_gets_nothing_at_any_port(self):
+        with musterd.Daemon("--consul-listen", "127.0.0.1:0", "--nacos-listen", "127.0.0.1:0",
+                            config='cluster.advertise_url = "http://Own.example:8761"') as node:
+            consul, nacos = (int(node.wait_for_log(rf"{name}_port=(\d+)")[1]) for name in ("consul", "http"))
+            targets = [(node.port, path) for path in ("/v1/instances", "/v1/snapshot", "/eureka/apps", "/metrics")]
+            targets += [(consul, "/v1/catalog/services"), (nacos, "/nacos/v1/ns/service/list?pageNo=1&pageSize=1")]
+            for port, path in targets:
+                with self.subTest(path), Connection(port) as connection:
+                    self.assertEqual([connection.exchange("GET", path, {**self.PAGE, **other}).status
+                                      for other in ({}, {"Host": "own.example"}, {"User-Agent": "Java/21"})],
+                                     [403, 200, 200])
+
+    def test_with_tokens_it_only_lacks_the_anonymous_roles(self):
+        credentials = Credentials(Path(self.enterContext(tempfile.TemporaryDirectory())))
+        config = 'access.anonymous_roles = ["read"]\ntls.allow_plain = true\n'
+        with musterd.Daemon(config=config, credentials=credentials) as node:
+            def status(path, **options):
+                with node.connect(**options) as connection:
+                    return connection.exchange("GET", path, self.PAGE).status
+            self.assertEqual(status("/v1/services", tls=None, token=None), 401)
+            self.assertEqual(status("/v1/services", tls=None, token="guessed"), 401)
+            for path in ("/", "/ui/"):
+                self.assertEqual(status(path, tls=None, token=None), 200)
+            self.assertEqual(status("/v1/services", tls=None), 200)
+            self.assertEqual(status("/v1/services", token=None), 200)
 
 
 if __name__ == "__main__":

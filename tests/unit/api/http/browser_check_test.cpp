@@ -1,4 +1,4 @@
-// Goal: a web page of another site cannot make a browser write to this server, and no other client is blocked. Method:
+// Goal: a web page of another site cannot make a browser use this server, and no other client is blocked. Method:
 // the test sends the headers of browsers, proxies and other clients to the check. The API behind the check always
 // responds with 200.
 #include <catch2/catch.hpp>
@@ -18,7 +18,8 @@ struct Api final : api::Handler {
 using Headers = std::vector<std::pair<std::string, std::string>>;
 
 test::Answer answer(const std::string& method, const std::string& from, const Headers& headers) {
-  const api::FilterSettings settings{{}, {api::origin_of_url("https://Registry.example.com/eureka/")}};
+  const api::FilterSettings settings{
+      {}, {api::origin_of_url("https://Registry.example.com/eureka/")}, {"registry.example.com", "muster.example"}};
   Api api;
   api::Access access;
   api::RequestFilter filter(api, access, settings);
@@ -30,6 +31,7 @@ test::Answer answer(const std::string& method, const std::string& from, const He
 }
 
 const std::string outside = "192.0.2.10";
+const std::string firefox = "Mozilla/5.0 (X11; Linux x86_64; rv:140.0) Gecko/20100101 Firefox/140.0";
 
 }  // namespace
 
@@ -61,13 +63,13 @@ TEST_CASE("a refusal names the setting that would allow the request") {
   CHECK(answer("PUT", "127.0.0.1", headers).body.find("http.public_urls") != std::string::npos);
 }
 
-TEST_CASE("behind a proxy on loopback, a refusal names the origin to add") {
-  const Headers headers{{"Host", "muster"}, {"Origin", "https://ops.example:8443"}, {"Sec-Fetch-Site", "same-origin"}};
+TEST_CASE("behind a proxy, a refusal names the origin to add") {
+  const Headers headers{{"Host", "muster"}, {"Origin", "http://ops.example:8080"}};
   CHECK_THAT(answer("PUT", "127.0.0.1", headers).body,
-             Catch::Contains("add https://ops.example:8443 to the setting http.public_urls"));
+             Catch::Contains("add http://ops.example:8080 to the setting http.public_urls"));
 }
 
-TEST_CASE("reads are not checked") {
+TEST_CASE("the origin of a read is not checked") {
   const std::string method = GENERATE("GET", "HEAD", "OPTIONS");
   CHECK(answer(method, "127.0.0.1", {{"Host", "a"}, {"Origin", "http://b"}, {"Sec-Fetch-Site", "cross-site"}}).status ==
         200);
@@ -85,26 +87,49 @@ TEST_CASE("a page of this node's own address may write") {
   CHECK(answer("POST", outside, headers).status == 200);
 }
 
-TEST_CASE("on loopback a browser must have asked for loopback, or for a public URL") {
-  const std::string from = GENERATE("127.0.0.1", "127.0.0.9", "::1", "::ffff:127.0.0.1");
+TEST_CASE("a browser must call the node by an address, a private name or a name of its own") {
+  const std::string from = GENERATE("127.0.0.1", "::1", "192.0.2.10");
+  const std::string method = GENERATE("GET", "HEAD", "PUT");
   const auto status = [&](const std::string& host) {
-    return answer("PUT", from, {{"Host", host}, {"Origin", "http://" + host}}).status;
+    Headers headers{{"Host", host}, {"User-Agent", firefox}};
+    if (method == "PUT") headers.emplace_back("Origin", "http://" + host);
+    return answer(method, from, headers).status;
   };
-  for (const char* host : {"localhost", "localhost:8761", "LOCALHOST:1", "localhost.", "muster.localhost:8761",
-                           "127.0.0.1", "127.0.0.1:8761", "127.9.9.9:80", "[::1]", "[::1]:8761"}) {
+  for (const char* host : {"localhost", "LOCALHOST:1", "localhost.", "muster.localhost:8761", "127.0.0.1:8761",
+                           "[::1]:8761", "10.0.0.1:8761", "muster-1:8761", "muster.shop.svc", "host.docker.internal",
+                           "muster.shop.svc.cluster.local.:8761", "Registry.example.com.:8761"}) {
     INFO(host);
     CHECK(status(host) == 200);
   }
-  for (const char* host : {"evil.example:8761", "localhost.evil.example", "evillocalhost", "127.0.0.1.evil.example",
-                           "10.0.0.1:8761", "[::2]:8761", "[", "[]", ""}) {
+  for (const char* host : {"evil.example:8761", "localhost.evil.example", "evil.notlocal", "127.0.0.1.evil.example",
+                           "a.registry.example.com", "ai.", "[", "[]", ""}) {
     INFO(host);
     CHECK(status(host) == 403);
   }
-  CHECK(answer("PUT", from,
-               {{"Host", "evil.example"}, {"Origin", "http://evil.example"}, {"Sec-Fetch-Site", "same-origin"}})
-            .status == 403);
-  CHECK(answer("PUT", from, {{"Host", "registry.example.com"}, {"Origin", "https://registry.example.com"}}).status ==
-        200);
+}
+
+TEST_CASE("a page does not pass for a program by the headers that it can set") {
+  Headers headers = GENERATE(values<Headers>({{{"Accept-Language", "*"}, {"Accept-Encoding", "gzip, deflate"}},
+                                              {{"accept-language", ""}, {"Accept-Encoding", "identity"}},
+                                              {{"Sec-Fetch-Site", "same-origin"}}}));
+  headers.append_range(Headers{{"Host", "evil.example"}, {"User-Agent", "node"}});
+  CHECK(answer("GET", outside, headers).status == 403);
+}
+
+TEST_CASE("a program that resembles a browser may use any name") {
+  Headers headers = GENERATE(values<Headers>(
+      {{{"User-Agent", "Mozilla/5.0 (Windows NT 10.0; Microsoft Windows 10.0.22631; en-US) PowerShell/7.4.6"}},
+       {{"accept-language", "*"}, {"sec-fetch-mode", "cors"}, {"accept-encoding", "gzip, deflate"}},
+       {{"accept-language", "*"}, {"user-agent", "Deno/2.1.4"}, {"accept-encoding", "gzip,br"}}}));
+  headers.emplace_back("Host", "any.example");
+  CHECK(answer("GET", outside, headers).status == 200);
+}
+
+TEST_CASE("a browser may use any name that HTTPS has verified at a proxy") {
+  Headers headers{{"Host", "ops.example"}, {"User-Agent", firefox}, {"X-Forwarded-For", "10.0.0.1"}};
+  CHECK(answer("GET", outside, headers).status == 403);
+  headers.emplace_back("Sec-Fetch-Site", "same-origin");
+  CHECK(answer("GET", outside, headers).status == 200);
 }
 
 TEST_CASE("a client that is not a browser may use any name for a node") {
