@@ -376,17 +376,29 @@ Payload with_checks(std::string_view bytes, const std::vector<Check>& checks) {
                      .append(bytes.substr(start + before.size())));
 }
 
-Payload with_address(std::string_view bytes, const std::string& address) {
+namespace {
+
+Payload with_text(std::string_view bytes, std::uint8_t wanted, const std::string& text) {
   std::size_t start = sizeof format, end = start;  // of the field, which may be missing
-  read_fields(bytes, tag_address, [&](std::uint8_t tag, std::string_view field) {
+  read_fields(bytes, wanted, [&](std::uint8_t tag, std::string_view field) {
     end = static_cast<std::size_t>(field.data() - bytes.data()) + field.size();
-    if (tag < tag_address) start = end;
+    if (tag < wanted) start = end;
     return true;
   });
-  std::string field(SizeBound::framing + address.size(), '\0');
+  std::string field(SizeBound::framing + text.size(), '\0');
   FieldWriter writer{field.data()};
-  writer.text(tag_address, address);
+  writer.text(wanted, text);
   return Payload(std::string(bytes.substr(0, start)).append(field.data(), writer.end).append(bytes.substr(end)));
+}
+
+}  // namespace
+
+Payload with_address(std::string_view bytes, const std::string& address) {
+  return with_text(bytes, tag_address, address);
+}
+
+Payload with_host_name(std::string_view bytes, const std::string& name) {
+  return with_text(bytes, tag_host_name, name);
 }
 
 Payload with_unknown_fields(std::string_view bytes, std::string_view earlier) {

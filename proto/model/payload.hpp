@@ -109,6 +109,7 @@ std::vector<Check> checks_in(std::string_view bytes);
 
 /// Returns the same instance at another address. Precondition: unpack() accepts the bytes, and they have an address.
 Payload with_address(std::string_view bytes, const std::string& address);
+Payload with_host_name(std::string_view bytes, const std::string& name);
 /// The same for its checks. Without any, it gets one of the kind `none`. Precondition: has_check(bytes).
 Payload with_checks(std::string_view bytes, const std::vector<Check>& checks);
 /// For an instance that was unpacked from `earlier` and packed again: adds the fields of later releases.

@@ -55,6 +55,7 @@ target_sources(muster_app PRIVATE
   process/allocation_guard.cpp
   process/background.cpp
   process/host_addresses.cpp
+  process/listeners.cpp
   process/log.cpp
   process/loop_watch.cpp
   process/notify_socket.cpp

@@ -16,14 +16,17 @@
 #include "config/printable.hpp"
 #include "config/reload.hpp"
 #include "proto/model/peer_address.hpp"
+#include "proto/model/url_parts.hpp"
 #include "server/api/common/doubt.hpp"
 #include "server/api/http/problem.hpp"
 #include "server/app/process/clock.hpp"
+#include "server/app/process/listeners.hpp"
 #include "server/app/process/process.hpp"
 #include "server/app/process/version.hpp"
 #include "server/app/settings/connection_limits.hpp"
 #include "server/app/settings/exposure.hpp"
 #include "server/app/settings/settings_map.hpp"
+#include "server/parts/interface/host_address.hpp"
 
 namespace muster::app {
 namespace {
@@ -66,6 +69,11 @@ bool is_every_address(const std::string& address) {
   return address == "0.0.0.0" || address == "::";
 }
 
+bool is_loopback_host(const std::string& host) {
+  const auto address = model::parse_ip_address(host);
+  return address && model::is_loopback(*address);
+}
+
 }  // namespace
 
 Server::Server(CommandLine command_line, config::Loaded configuration, Log& log, Signals& signals,
@@ -95,7 +103,7 @@ Server::Server(CommandLine command_line, config::Loaded configuration, Log& log,
       prober_(loop_),
       background_(loop_, log_, configuration_.settings.http.long_responses),
       access_(access_settings(configuration_.settings), access_sources()),
-      apis_(registry_, background_, access_, api_settings(configuration_.settings), api_sources()),
+      apis_(registry_, background_, access_, api_settings_now(), api_sources()),
       net_(loop_, apis_.handler(), api::refusal, connection_limits(),
            [this](const std::string& unusual) { log_->warn("{}", unusual); }),
       credentials_(loop_, log_, configuration_.settings, inputs_.credentials, [this] { apply_credentials(); }),
@@ -411,6 +419,12 @@ HistorySettings Server::history_settings() {
           .registry = [this] { return registry_.registry(); }};
 }
 
+api::Apis::Settings Server::api_settings_now() {
+  api::Apis::Settings out = api_settings(configuration_.settings);
+  out.native.address_for_other_hosts = std::bind_front(&Server::address_for_other_hosts, this);
+  return out;
+}
+
 api::Apis::Sources Server::api_sources() {
   return {
       .replicas = [this] { return cluster_ ? cluster_->replicas(scheme()) : api::eureka::Replicas{}; },
@@ -510,6 +524,33 @@ std::string Server::own_address() const {
   return model::host_in_url(inputs_.listen.address) + ":" + std::to_string(net_.port());
 }
 
+void Server::follow_host_addresses() {
+  public_address_ = find_public_address();
+  reconfigure_registry();
+}
+
+/// The address at which other hosts reach this one. None if they can read the registry at none of its ports.
+std::optional<std::string> Server::find_public_address() const {
+  std::vector<std::string> hosts{inputs_.listen.address};
+  for (const auto& [key, place] : inputs_.part_addresses) hosts.push_back(place.host);
+  const auto open = std::ranges::find_if_not(hosts, is_loopback_host);
+  if (open == hosts.end()) return std::nullopt;
+  const auto found = parts::host_address(configuration_.settings, *open);
+  return found && !is_loopback_host(*found) ? found : std::nullopt;
+}
+
+/// The application's socket decides. If it has none yet, but says that it serves, a peer on another host shows that
+/// this one is no laptop.
+std::optional<std::string> Server::address_for_other_hosts(std::uint16_t port, bool serves) {
+  if (!public_address_ || has_listener(*public_address_, port)) return public_address_;
+  if (!serves || has_listener("127.0.0.1", port) || has_listener("::1", port)) return std::nullopt;
+  const auto is_elsewhere = [this](const net::PeerLinkStatus& link) {
+    const std::string host(link.dialed ? model::split_url(link.remote).value_or(model::UrlParts()).host : link.remote);
+    return !is_loopback_host(host) && !host_addresses_.all().contains(host);
+  };
+  return std::ranges::any_of(cluster_->peers().status().links, is_elsewhere) ? public_address_ : std::nullopt;
+}
+
 void Server::on_stop(int signal) {
   const char* name = signal == SIGINT ? "SIGINT" : "SIGTERM";
   if (status_->draining()) {
@@ -591,7 +632,8 @@ void Server::apply(const config::Settings& settings) {
   memory_watch_.check();
   apply_memory_plan();
   access_.reconfigure(access_settings(settings));
-  apis_.reconfigure(api_settings(settings));
+  public_address_ = find_public_address();
+  apis_.reconfigure(api_settings_now());
   apply_credentials();
   background_.set_jobs_max(settings.http.long_responses);
 }

@@ -78,11 +78,15 @@ class Server {
   void log_exposure();
   std::string scheme() const { return credentials_.scheme(configuration_.settings.tls); }
   HistorySettings history_settings();
+  api::Apis::Settings api_settings_now();
   api::Apis::Sources api_sources();
   api::v1::RecoveryActions recovery_actions();
   WatcherCensus::Sources census_sources();
   parts::Surroundings surroundings();
   std::string own_address() const;
+  void follow_host_addresses();
+  std::optional<std::string> find_public_address() const;
+  std::optional<std::string> address_for_other_hosts(std::uint16_t port, bool serves);
   void on_stop(int signal);
   void on_reload();
   void check_next_start(const config::Settings& settings);
@@ -115,7 +119,8 @@ class Server {
   std::optional<SavedState> saved_;  ///< the state read from disk, until the registry has loaded it
   const std::uint64_t unusable_saved_records_ = saved_ ? saved_->unusable : 0;
   const std::optional<store::EmptyMark> empty_mark_ = mark_empty_start(configuration_.settings, saved_);
-  HostAddresses host_addresses_{loop_, [this] { reconfigure_registry(); }};
+  HostAddresses host_addresses_{loop_, [this] { follow_host_addresses(); }};
+  std::optional<std::string> public_address_ = find_public_address();
   RegistryLoop registry_;
   MemoryWatch memory_watch_{loop_, log_, configuration_.settings.memory, registry_};
   NearLimits near_limits_{[this] { return limit_uses(); }};

@@ -1,5 +1,6 @@
 target_sources(muster_api PRIVATE
   registration.cpp
+  beside_node.cpp
   calls.cpp
   dry_run.cpp
   event_query.cpp

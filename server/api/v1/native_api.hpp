@@ -1,7 +1,10 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,6 +29,9 @@ struct Settings {
   WatchSettings watch;
   std::vector<model::IpNetwork> trusted_proxies;  ///< Apis copies them from FilterSettings
   std::vector<model::IpNetwork> checks_allow;
+  /// For an application on the node's own host, the address at which other hosts reach its port. Returns none if it
+  /// must keep that of loopback. `serves` says that it reports UP. The function may be null.
+  std::function<std::optional<std::string>(std::uint16_t port, bool serves)> address_for_other_hosts;
 };
 
 /// The native API under /v1/. Runs on the loop of its sessions.

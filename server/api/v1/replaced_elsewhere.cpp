@@ -5,6 +5,7 @@
 
 #include "proto/model/payload.hpp"
 #include "proto/v1/read.hpp"
+#include "server/api/v1/beside_node.hpp"
 #include "server/api/v1/problems.hpp"
 
 namespace muster::api::v1 {
@@ -30,6 +31,7 @@ std::optional<OwnPlace> read_own_place(const Exchange& exchange, const Settings&
   auto read = muster::v1::read_registration(exchange.request.body, context);
   auto* const registration = std::get_if<muster::v1::Registration>(&read);
   if (registration == nullptr || !registration->address_given) return std::nullopt;
+  replace_loopback(*registration, *exchange.request.caller, settings);
   model::Instance& instance = registration->instance;
   return OwnPlace{std::move(instance.address), number_of(instance.port), number_of(instance.secure_port)};
 }

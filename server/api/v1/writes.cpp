@@ -12,6 +12,7 @@
 #include "server/api/http/content.hpp"
 #include "server/api/http/uri.hpp"
 #include "server/api/http/warning.hpp"
+#include "server/api/v1/beside_node.hpp"
 #include "server/api/v1/dry_run.hpp"
 #include "server/api/v1/instance_document.hpp"
 #include "server/api/v1/preconditions.hpp"
@@ -142,6 +143,7 @@ void Writes::register_instance(const ExchangePtr& exchange) {
     return refuse(*exchange, *problem);
   if (!registration->address_given)
     if (const auto problem = address_problem(*exchange->request.caller)) return refuse(*exchange, *problem);
+  replace_loopback(*registration, *exchange->request.caller, settings_);
 
   core::Register command;
   command.key = exchange->key;
@@ -258,10 +260,13 @@ void Writes::set_status(const ExchangePtr& exchange) {
   auto read = muster::v1::read_status(*text, settings_.depth_max);
   const auto* change = value_of(*exchange, read);
   if (change == nullptr) return;
-  if (const core::EntryPtr entry = registry_.core().instance(exchange->key).entry;
-      entry && change->status == core::Status::up && core::has_original_that_is_not_up(exchange->key, entry->record))
+  const core::EntryPtr entry = registry_.core().instance(exchange->key).entry;
+  if (entry && change->status == core::Status::up && core::has_original_that_is_not_up(exchange->key, entry->record))
     return refuse(*exchange, original_not_up(entry->record.registration->reported));
-  run(exchange, core::SetStatus{exchange->key, change->status, change->incarnation}, options);
+  core::SetStatus command{exchange->key, change->status, change->incarnation};
+  if (auto moved = entry ? replace_loopback(*entry, command, *exchange->request.caller, settings_) : std::nullopt)
+    registry_.execute(exchange->request.caller, *std::move(moved), /*confirm=*/false, [](const core::Outcome&) {});
+  run(exchange, std::move(command), options);
 }
 
 void Writes::cancel(const ExchangePtr& exchange) {
