@@ -10,9 +10,11 @@
 namespace muster::store {
 namespace {
 
-// The first line is one of these. Further lines are ignored.
+// The first line is one of these.
 constexpr const char* with_evidence = "earlier-cluster";
 constexpr const char* without_evidence = "no-evidence";
+// The second line may be this. Further lines are ignored.
+constexpr const char* never_ready_word = "never-ready";
 
 std::string empty_mark_path(const std::string& data_directory) {
   return checked_directory_of(data_directory) + "/started-empty";
@@ -24,15 +26,16 @@ std::optional<EmptyMark> read_empty_mark(const std::string& data_directory) {
   const FileContent content = read_patiently(empty_mark_path(data_directory), SIZE_MAX);
   if (!is_read_error(content.error) && !S_ISREG(content.status.st_mode)) return std::nullopt;
   std::istringstream file(content.text);
-  std::string first;
-  file >> first;
-  return EmptyMark{.has_evidence = first != without_evidence};
+  std::string first, second;
+  file >> first >> second;
+  return EmptyMark{.has_evidence = first != without_evidence, .never_ready = second == never_ready_word};
 }
 
 Problem write_empty_mark(const std::string& data_directory, const std::optional<EmptyMark>& mark) {
   const std::string path = empty_mark_path(data_directory);
   if (!mark) return remove_file(path);
-  const std::string text = mark->has_evidence ? with_evidence : without_evidence;
+  std::string text = mark->has_evidence ? with_evidence : without_evidence;
+  if (mark->never_ready) text.append("\n").append(never_ready_word);
   const std::string directory = checked_directory_of(data_directory);
   if (Problem problem = create_directory(directory, data_directory)) return problem;
   const std::string temporary = path + ".new";

@@ -11,6 +11,7 @@ namespace muster::store {
 
 struct EmptyMark {
   bool has_evidence = false;  ///< the cluster is known not to be new
+  bool never_ready = false;   ///< the node has not responded to /readyz with 200 since it started empty
 
   bool operator==(const EmptyMark&) const = default;
 };

@@ -28,7 +28,7 @@ std::optional<store::EmptyMark> mark_empty_start(const config::Settings& setting
     if (auto mark = store::read_empty_mark(settings.data_dir)) return mark;
   const bool has_peers = !settings.cluster.peers.empty() || !settings.cluster.peers_file.empty();
   if (!has_peers || (saved && saved->found)) return std::nullopt;
-  store::EmptyMark mark{.has_evidence = saved && saved->served_before};
+  store::EmptyMark mark{.has_evidence = saved && saved->served_before, .never_ready = true};
   if (saved) store::write_empty_mark(settings.data_dir, mark);  // if it fails, DataWait tries again and logs why
   return mark;
 }

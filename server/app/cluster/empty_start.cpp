@@ -21,10 +21,12 @@ AbsentPeers absent_peers(const net::PeersStatus& status) {
     if (endpoint.state == net::PeerState::connected || endpoint.state == net::PeerState::ourselves) return;
     // A node that cannot be dialed may have dialed this one.
     if (std::ranges::count(status.links, endpoint.endpoint, &net::PeerLinkStatus::address) > 0) return;
-    if (!may_hide_data(endpoint))
+    if (!may_hide_data(endpoint)) {
       out.some_are_gone = true;
-    else if (std::ranges::count(out.silent, endpoint.endpoint) == 0)
+    } else if (std::ranges::count(out.silent, endpoint.endpoint) == 0) {
       out.silent.push_back(endpoint.endpoint);
+      if (endpoint.end_cause == net::EndCause::connection_closed) out.closing.push_back(endpoint.endpoint);
+    }
   };
   for (const net::PeerAddressStatus& address : status.addresses) {
     std::ranges::for_each(address.endpoints, add);
@@ -54,6 +56,12 @@ void EmptyStart::update(const View& view) {
   }
   if (evidence && (!view.refill_complete || view.since_start < evidence_time)) mark_->has_evidence = true;
   if (view.serves_reads && has_copied_a_peer && !mark_->has_evidence) return end();
+  if (view.serves_reads && mark_->never_ready) {
+    // Behind a balancer that closes connections until a node is ready, the first nodes would wait for ever.
+    is_alone_ = !std::ranges::all_of(
+        awaited_, [&](const std::string& one) { return std::ranges::contains(view.absent.closing, one); });
+    mark_->never_ready = waits();
+  }
   const bool has_met_all = !view.linked.empty() && !view.absent.some_are_gone;
   if (!awaited_.empty() || peer_misses_one)
     last_missed_ = view.since_start;

@@ -16,17 +16,19 @@ namespace muster::app {
 struct AbsentPeers {
   std::vector<std::string> silent = {};  ///< addresses at which a node may run
   bool some_are_gone = false;            ///< they refuse connections, or their names do not resolve
+  /// Those of `silent` that close each connection, as a load balancer does that has no ready node.
+  std::vector<std::string> closing = {};
 };
 AbsentPeers absent_peers(const net::PeersStatus& status);
 
 /// Decides whether a node that has started empty must wait for the data of its cluster. It has no clock and no I/O.
 ///
 /// The node lacks that data, whatever clients register meanwhile, until it has copied the registry of a peer that has
-/// the data, or until no peer is left that could have it. That is final. Before, it waits while it has evidence of an
-/// earlier cluster and a peer is silent.
+/// the data, or until no peer is left that could have it. That is final. Before, it waits while a peer is
+/// silent, if it has evidence of an earlier cluster or has never been ready.
 ///
-/// Nodes that become ready together without such evidence are a new cluster. That is final too, or one stray heartbeat
-/// would take all of them out of their load balancer.
+/// Empty nodes that meet without such evidence are a new cluster. That is final too, or one stray heartbeat would take
+/// all of them out of their load balancer.
 class EmptyStart {
  public:
   /// By then all clients of an earlier cluster have shown up. A stray heartbeat must not take a node out later.
@@ -60,7 +62,7 @@ class EmptyStart {
   /// The caller stores this on disk, so that a restart continues the wait. It is empty once the node has the cluster's
   /// data.
   const std::optional<store::EmptyMark>& mark() const { return mark_; }
-  bool waits() const { return mark_ && mark_->has_evidence && !awaited_.empty(); }
+  bool waits() const { return mark_ && (mark_->has_evidence || is_alone_) && !awaited_.empty(); }
   /// The peers that are silent, or whose registry has not arrived yet.
   const std::vector<std::string>& awaited() const { return awaited_; }
   peer::DataReport report() const { return {!mark_, mark_ && mark_->has_evidence, !awaited_.empty()}; }
@@ -68,6 +70,7 @@ class EmptyStart {
  private:
   std::optional<store::EmptyMark> mark_;
   std::vector<std::string> awaited_;
+  bool is_alone_ = false;           ///< it would now be ready for the first time, but has no answer from a peer
   core::Monotonic last_missed_{0};  ///< when this node or a linked one last missed a peer
 };
 

@@ -17,6 +17,7 @@ enum class EndCause : std::uint8_t {
   release_refused,  ///< the other node is too old
   message_refused,
   connection_refused,  ///< the host answers, but no process listens at the port
+  connection_closed,   ///< by the other side, without a reason
 };
 
 /// Whether the link was ended on purpose, so that the silence of the other node is no sign of a partition.

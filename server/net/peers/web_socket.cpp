@@ -249,7 +249,10 @@ void Socket::fail(const error_code& error) {
     return fail(given.empty() ? "it closed the link" : "it reports: " + std::string(given.data(), given.size()),
                 /*reported=*/!given.empty(), cause_in_close_frame({given.data(), given.size()}));
   }
-  if (error == asio::error::eof || error == beast::http::error::end_of_stream) return fail("it closed the connection");
+  if (error == asio::error::eof || error == beast::http::error::end_of_stream)
+    return fail("it closed the connection", /*reported=*/false, EndCause::connection_closed);
+  if (error == asio::error::connection_reset || error == asio::error::broken_pipe)
+    return fail(error.message(), /*reported=*/false, EndCause::connection_closed);
   if (error == websocket::error::message_too_big || error == websocket::error::buffer_overflow)
     return fail("it sent a longer message than is allowed");
   fail(error.message(), /*reported=*/false,

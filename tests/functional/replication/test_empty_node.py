@@ -150,6 +150,16 @@ class LastCopyIsSilent(EmptyNodes):
 
 
 class OtherStarts(EmptyNodes):
+    def test_a_node_that_no_client_reaches_waits_for_a_silent_peer_too(self):
+        self.fill()
+        self.all.together(cluster.Node.crash, self.two)
+        with self.third.frozen():
+            self.start_serving(self.first, wipe=True)
+            self.assertRegex(self.first.get("/readyz").text, f"started empty.*{self.third.address}")
+            self.assertIn("never-ready", mark(self.first).read_text())
+        self.expect_readyz(200, self.first)
+        self.assertEqual(self.first.ids("db"), ["main"])
+
     def test_a_new_cluster_is_ready_although_a_peer_is_silent(self):
         self.make()
         self.silence_third()
@@ -213,6 +223,7 @@ class OtherStarts(EmptyNodes):
         self.addCleanup(released.set)
         java.fault = lambda entries: entries is None and released.wait() and response
         self.start_serving(self.second)
+        self.expect_readyz(200, self.first)  # alone, it has waited for the third
         self.earlier_client_renews(self.second)
         self.assertEqual(self.second.get("/readyz").status, 200)
         released.set()

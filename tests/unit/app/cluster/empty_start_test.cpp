@@ -1,5 +1,5 @@
-// Goal: an empty node waits exactly while it has evidence of an earlier cluster, lacks its data, and misses a peer.
-// Method: give EmptyStart one view after another.
+// Goal: an empty node waits while it lacks the data of its cluster and misses a peer, if it has evidence of an earlier
+// cluster or has never been ready. Method: give EmptyStart one view after another.
 #include "server/app/cluster/empty_start.hpp"
 
 #include <catch2/catch.hpp>
@@ -26,6 +26,31 @@ TEST_CASE("an empty start waits only if all three conditions hold") {
   EmptyStart start(store::EmptyMark{});
   start.update(view);
   CHECK(start.waits() == (sign && !peer_has_data && silent));
+}
+
+TEST_CASE("a node that has heard from no peer needs no evidence to wait, until it meets one") {
+  EmptyStart start(store::EmptyMark{.never_ready = true});
+  EmptyStart::View view{.absent = {.silent = {"c:1"}, .some_are_gone = true}};
+  start.update(view);
+  CHECK_FALSE(start.waits());  // it is not ready anyway, and most peers answer in that time
+  view.serves_reads = true;
+  view.since_start = std::chrono::hours(1);
+  start.update(view);
+  CHECK(start.waits());
+  view.linked = {peer_that_reports({.misses_peer = true})};
+  start.update(view);
+  CHECK_FALSE(start.waits());
+}
+
+TEST_CASE("the first node of a cluster is ready if no peer runs, and stays so while the next one starts") {
+  const AbsentPeers absent =
+      GENERATE(AbsentPeers{.some_are_gone = true}, AbsentPeers{.silent = {"balancer:1"}, .closing = {"balancer:1"}});
+  EmptyStart start(store::EmptyMark{.never_ready = true});
+  start.update({.serves_reads = true, .absent = absent});
+  CHECK_FALSE(start.waits());
+  start = EmptyStart(start.mark());  // as after a restart
+  start.update({.serves_reads = true, .absent = {.silent = {"c:1"}}});
+  CHECK_FALSE(start.waits());
 }
 
 TEST_CASE("an empty start ends with the copy, not with the link, and for good") {
