@@ -103,10 +103,7 @@ int run_weight(const Arguments& typed) {
                                         "; nothing was changed. Add --force to do it all the same",
        .write = write,
        .before = [](const Document& instance) { return "weight " + instance["metadata"]["weight"].text("100"); }});
-  if (weight) {
-    note(std::string("Eureka callers ignore weights by default") +
-         (*weight == 0 ? ", and go on calling; `muster drain` stops all callers" : ""));
-  }
+  if (weight > 0) note("Eureka callers ignore weights by default, apart from 0");
   return exit_done;
 }
 
@@ -116,8 +113,8 @@ Command weight_command() {
   return {.name = "weight",
           .summary = "Change the share of calls that instances get",
           .description =
-              "The weight holds until --reset, or until the instance is removed. Eureka callers ignore "
-              "weights by default, so drain an instance that should get no calls.",
+              "The weight holds until --reset, or until the instance is removed. The weight 0 stops the calls "
+              "while another instance can take them. Eureka callers ignore other weights by default.",
           .parameters = with_selection(
               {{.name = "N", .help = "The weight, from 0 to 10000; 100 is usual"},
                {.name = "--reset", .help = "Instead of N: go back to the registered weight"},

@@ -9,18 +9,14 @@
 namespace muster::api::eureka {
 namespace {
 
-/// An instance that has its own metadata `weight` has the weight of Nacos only in `nacos-weight`.
 bool is_weightless(const core::Entry& entry) {
   if (entry.action == core::Action::deleted || entry.visible != core::Status::up) return false;
   const core::Record& record = entry.record;
   const std::string_view bytes = *record.registration->payload;
-  // Most instances have neither, and are not unpacked.
-  if (!record.metadata_overrides && bytes.find("nacos-weight") == std::string_view::npos) return false;
+  // Most instances have no weight of any API, and are not unpacked.
+  if (!record.metadata_overrides && !bytes.contains("weight")) return false;
   model::PayloadView payload;
-  if (!model::unpack(bytes, payload) || !core::registered_value(payload, "nacos-name")) return false;
-  if (const auto* const patch = core::find_patch(record, "weight"))
-    return patch->value && model::read_weight(*patch->value) == 0;
-  return core::registered_value(payload, "nacos-weight") == "0.0";
+  return model::unpack(bytes, payload) && core::current_weight(record, payload) == 0;
 }
 
 }  // namespace

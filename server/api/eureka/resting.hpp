@@ -10,9 +10,10 @@
 
 namespace muster::api::eureka {
 
-/// Finds the instances that *rest*: they are UP, but Eureka's readers see them as OUT_OF_SERVICE. Teams that use Nacos
-/// stop the calls to an instance with the weight 0, and Eureka's callers know no weights. So an instance of Nacos with
-/// that weight rests while another one of its service is UP. Lives on the loop.
+/// Finds the instances that *rest*: they are UP, but Eureka's readers see them as OUT_OF_SERVICE. The weight 0 stops
+/// the calls to an instance, and Eureka's callers know no weights. So an instance with that weight rests while another
+/// one of its service is UP and has weight. It gets no override, which its own client could take over. Lives on the
+/// loop.
 class Resting final : Follower {
  public:
   explicit Resting(Registry& registry) : registry_(registry), following_(registry.subscribe(*this, nullptr)) {}

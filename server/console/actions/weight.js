@@ -2,12 +2,10 @@
 import { instancePath, write } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { instanceText } from '../lib/names.js';
-import { may, mayWeigh } from '../lib/session.js';
+import { mayWeigh } from '../lib/session.js';
 import { button, callout } from '../parts/layout.js';
 import { weightOf } from '../parts/states.js';
 import { announce, Dialog, field, submitButton } from './dialog.js';
-import { drain } from './drain.js';
-import { picked } from './targets.js';
 
 /** @param {Instance} instance */
 function changeWeight(instance) {
@@ -25,10 +23,6 @@ function changeWeight(instance) {
   };
   const set = () => finish(write('PATCH', path, { weight: String(Number(typed)) }), Number(typed));
   const reset = () => finish(write('DELETE', `${path}?key=weight`), registered);
-  const drainInstead = async () => {
-    dialog.close();
-    drain(picked([instance]));
-  };
   const oninput = (/** @type {any} */ event) => {
     typed = event.target.value;
     dialog.repaint();
@@ -36,7 +30,6 @@ function changeWeight(instance) {
   /** @type {Dialog} */
   const dialog = new Dialog(() => {
     const zero = typed !== '' && Number(typed) === 0;
-    const offerDrain = zero && may('operate', instance.service);
     return {
       title: `Weight of ${name}`,
       body: [
@@ -44,17 +37,15 @@ function changeWeight(instance) {
           'A change lasts until you reset it, or the instance is removed.'),
         field('Weight, from 0 to 10000',
           h('input', { name: 'weight', type: 'number', min: 0, max: 10_000, required: true, value: typed, oninput })),
-        h('div.warning', { role: 'status' }, callout(zero ? 'warn' : 'quiet',
-          h('b', null, 'Eureka callers ignore weights by default.'),
-          zero && ' With weight 0 they still call it. A drain stops all callers.',
-          zero && !offerDrain && ' It needs the role operate.')),
+        h('div.warning', { role: 'status' }, callout('quiet', zero
+          ? 'With weight 0, it gets no calls while another instance can take them.'
+          : h('b', null, 'Eureka callers ignore weights by default.'))),
       ],
       buttons: [
         override && button(`Reset to ${registered}`, () => dialog.run(reset), { key: 'reset' }),
-        offerDrain && button('Set 0 anyway', () => dialog.run(set), { key: 'zero' }),
-        submitButton(offerDrain ? 'Drain instead…' : 'Set weight'),
+        submitButton('Set weight'),
       ],
-      submit: offerDrain ? drainInstead : set,
+      submit: set,
     };
   });
   dialog.show();

@@ -75,12 +75,11 @@ class Matrix(unittest.TestCase):
             self.expect_ratio(service, heavy / light, ("nacos", "consul", "dns"))
 
     def test_weight_0_gets_calls_only_if_no_other_instance_can(self) -> None:
-        for api, service in self.through_each_api(Instance(A), Instance(B, weight=0), Instance(C)):
+        for _, service in self.through_each_api(Instance(A), Instance(B, weight=0), Instance(C)):
             self.apis.set_weight(service, C, 0)
             every = {A: 80, B: 80, C: 80}
             # Native and Nacos clients obey the weight themselves, and Prometheus should go on scraping.
-            self.expect(service, "port", {A: 80}, native=every, nacos=every, http_sd=every,
-                        eureka={A: 80} if api == "nacos" else every)
+            self.expect(service, "port", {A: 80}, native=every, nacos=every, http_sd=every)
             self.expect(service, "weight", {A: 1, B: 0, C: 0}, eureka=None, consul=None, dns=None)
             for path in "health/state/critical", "agent/checks":  # scripts deregister what these show as critical
                 self.assertNotIn("muster-weight", self.apis.consul.get(path).text)

@@ -1,5 +1,5 @@
-// Goal: Eureka's callers do not call an instance of Nacos with the weight 0 while its service has others, and their
-// hash codes stay right. Method: instances as the Nacos API stores them, and each kind of read after each change.
+// Goal: Eureka's callers do not call an instance with the weight 0 while its service has others, and their
+// hash codes stay right. Method: instances as the APIs store them, and each kind of read after each change.
 #include <catch2/catch.hpp>
 
 #include <random>
@@ -8,7 +8,7 @@
 
 namespace muster::test {
 
-TEST_CASE("an instance of Nacos with the weight 0 is out of service while another one is UP") {
+TEST_CASE("an instance with the weight 0 is out of service while another one is UP and has weight") {
   EurekaServer server;
   const auto add = [&](const std::string& id, model::Metadata metadata) {
     model::Instance instance;
@@ -26,10 +26,13 @@ TEST_CASE("an instance of Nacos with the weight 0 is out of service while anothe
       CHECK_THAT(read(path), Catch::Contains('"' + hash + '"'));
     CHECK(server.registry.node().instance({"orders", "a"}).entry->visible == core::Status::up);
   };
-  add("a", {{"nacos-name", "orders"}, {"nacos-weight", "0.0"}, {"weight", "0"}});
+  add("a", GENERATE(model::Metadata{{"weight", "0"}}, model::Metadata{{"nacos-name", "o"}, {"nacos-weight", "0.0"}}));
   shows(false, "UP_1_");
   add("b", {{"weight", "0"}});
+  shows(false, "UP_2_");
+  add("b", {});
   shows(true, "OUT_OF_SERVICE_1_UP_1_");
+  CHECK_THAT(server.send("GET", "/eureka/apps/ORDERS/a", json_accept).body, Catch::Contains(R"(tatus":"UNKNOWN")"));
   server.registry.run(core::PatchMetadata{{"orders", "a"}, {{"weight", "100"}}});
   shows(false, "UP_2_");
   server.registry.run(core::PatchMetadata{{"orders", "a"}, {{"weight", "0"}}});
