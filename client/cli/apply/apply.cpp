@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <map>
 #include <set>
 
@@ -122,6 +123,14 @@ std::vector<Document> read_others(Session& session, const std::map<std::string, 
   return others;
 }
 
+std::string refusal_to_prune(const std::vector<Document>& ownerless) {
+  std::vector<std::string> names(ownerless.size());
+  std::ranges::transform(ownerless, names.begin(), name_of);
+  return "these have no owner, and may be from another file or script: " + first_of(names) +
+         "; nothing was changed. Add --owner NAME, so that --prune knows this file's instances from now on. "
+         "`muster cancel` deregisters one without an owner";
+}
+
 int run_apply(const Arguments& arguments) {
   const std::string owner = owner_in(arguments);
   std::vector<Document> entries = read_instance_file(arguments.text("FILE"));
@@ -138,7 +147,9 @@ int run_apply(const Arguments& arguments) {
   const bool prunes = arguments.has("--prune");
   // Cancels come last, so that a failure leaves the old instances.
   if (prunes) batch.instances.insert(batch.instances.end(), others.begin(), others.end());
-  if (entries.empty() && !batch.instances.empty() && !arguments.has("--force"))
+  if (prunes && owner.empty() && !others.empty())
+    batch.refusal = refusal_to_prune(others);
+  else if (entries.empty() && !batch.instances.empty() && !arguments.has("--force"))
     batch.refusal = "the file has no instance; nothing was changed. Add --force to deregister all";
   batch.before = [](const Document& one) { return one["before"].text(state_before(one)); };
   batch.write = [&](const std::string& service, const std::string& id) {
@@ -149,7 +160,7 @@ int run_apply(const Arguments& arguments) {
     return response;
   };
   run_batch(session, arguments, batch);
-  if (!others.empty() && !prunes)
+  if (!others.empty() && !prunes && !owner.empty())
     note("--prune would deregister " + counted(std::ssize(others), "checked instance") +
          " that the file does not name");
   return exit_done;
@@ -165,7 +176,7 @@ Command apply_command() {
               "check. A node first judges all of them, without resolving names. Then those that differ are written, "
               "and those whose address the nodes suspect another instance to have taken. The first failure ends the "
               "command. Drains and changed weights stay. "
-              "Without --owner, entries keep their owner, and --prune spares all that have one. "
+              "Without --owner, entries keep their owner, and --prune refuses to deregister any instance. "
               "It always spares those of Nacos's and Consul's APIs.",
           .parameters = {{.name = "FILE", .help = "The file, or - for standard input", .required = true},
                          {.name = "--owner", .value = "NAME", .help = "The team or file that the entries belong to"},

@@ -53,9 +53,10 @@ class Apply(CommandTest):
         self.apply([entry("s1", metadata={"role": "main"})], "--owner", "shop")
         self.apply([entry("p1"), entry("p2", metadata={"pad": "x" * 4000})], "--owner", "pay")
         self.assertEqual(self.apply([entry("p1")], "--owner", "pay", "--prune"), {"p1": "kept", "p2": "cancel done"})
-        self.assertEqual(self.apply([entry("p1", port=1)], "--prune"), {"p1": "update done", "free": "cancel done"})
+        self.assertEqual(self.apply([entry("p1", port=1)]), {"p1": "update done"})
+        self.assertIn("db free", self.muster("apply", str(self.file), "--prune", "--force", code=1).stderr)
         self.assertIn("p1 (pay)", self.muster("apply", str(self.file), "--owner", "shop", "--prune", code=1).stderr)
-        self.assertEqual(self.ids(), ["p1", "s1"])
+        self.assertEqual(self.ids(), ["free", "p1", "s1"])
         self.assertEqual(self.node.get(path("db", "s1")).json()["metadata"], {"role": "main", "muster-owner": "shop"})
         self.apply([entry("p1")], "--owner", "shop", "--take-over")
         self.assertEqual(self.apply([], "--owner", "pay", "--prune", "--force"), {})
@@ -81,27 +82,28 @@ class Apply(CommandTest):
 
     def test_prune_cancels_only_checked_instances_of_the_native_api(self):
         register(self.node, "db", "leased")
+        own = ("--owner", "shop")
         self.apply([entry("d1"), entry("d2"), entry("d3", service="cache"),
-                    entry("theirs", metadata={"consul-id": "x"})])
-        self.assertEqual(self.apply([entry("d1")]), {"d1": "kept"})
-        self.assertIn("--prune would deregister 2", self.muster("apply", str(self.file)).stderr)
-        self.assertEqual(self.apply([entry("d1")], "--prune", "--dry-run"),
+                    entry("theirs", metadata={"consul-id": "x"})], *own)
+        self.assertEqual(self.apply([entry("d1")], *own), {"d1": "kept"})
+        self.assertIn("--prune would deregister 2", self.muster("apply", str(self.file), *own).stderr)
+        self.assertEqual(self.apply([entry("d1")], *own, "--prune", "--dry-run"),
                          {"d1": "kept", "d2": "cancel planned", "d3": "cancel planned"})
         self.assertEqual(len(self.ids()), 5)
-        self.apply([entry("d1")], "--prune")
+        self.apply([entry("d1")], *own, "--prune")
         self.assertEqual(self.ids(), ["d1", "leased", "theirs"])
-        self.assertEqual(self.apply([entry("d2")]), {"d2": "register done"})
-        self.assertEqual(set(self.apply([], "--prune", "--dry-run", code=1)), {"d1", "d2"})
-        self.assertIn("--force", self.muster("apply", str(self.file), "--prune", code=1).stderr)
-        self.apply([], "--prune", "--force")
+        self.assertEqual(self.apply([entry("d2")], *own), {"d2": "register done"})
+        self.assertEqual(set(self.apply([], *own, "--prune", "--dry-run", code=1)), {"d1", "d2"})
+        self.assertIn("--force", self.muster("apply", str(self.file), *own, "--prune", code=1).stderr)
+        self.apply([], *own, "--prune", "--force")
         self.assertEqual(self.ids(), ["leased", "theirs"])
 
     def test_a_refusal_names_the_instance_and_nothing_is_pruned(self):
         self.node = self.enterContext(musterd.Daemon())
         self.nodes = url(self.node)
-        self.apply([entry("old")])
+        self.apply([entry("old")], "--owner", "shop")
         outside = entry("new", address=None, host_name="localhost", check={"kind": "tcp"})
-        self.assertEqual(self.apply([outside], "--prune", code=2),
+        self.assertEqual(self.apply([outside], "--owner", "shop", "--prune", code=2),
                          {"new": "register failed", "old": "cancel not_tried"})
         self.assertRegex(self.muster("apply", str(self.file), code=2).stderr, "db new: .*checks.allow")
         self.assertEqual(self.ids(), ["old"])
