@@ -86,12 +86,7 @@ void write_lease(JsonWriter& out, const InstanceOut& instance) {
 std::string shown_path(const model::Check& check) {
   const std::size_t query = check.path.find('?');
   if (check.id.empty() || query == std::string::npos) return check.path;
-  std::string lower = check.path.substr(query);
-  for (char& letter : lower)
-    if (letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
-  for (const char* word : {"pass", "pwd", "secret", "token", "key", "auth"})
-    if (lower.find(word) != std::string::npos) return check.path.substr(0, query) + "?***";
-  return check.path;
+  return check.path.substr(0, query) + "?***";
 }
 
 void write_check(JsonWriter& out, const model::Check& check, const LastCheckOut* last, bool warns = false) {

@@ -90,6 +90,10 @@ wire::Listed listed_of(const core::Entry& entry) {
   return out;
 }
 
+bool is_critical(const wire::Listed& listed) {
+  return std::ranges::contains(listed.health, wire::critical, &wire::Health::status);
+}
+
 bool passes_all_checks(const wire::Listed& listed) {
   return std::ranges::all_of(listed.health, [](const wire::Health& health) { return health.status == wire::passing; });
 }

@@ -10,5 +10,6 @@ wire::Service registered_service(const core::Entry& entry);
 /// A check is critical if and only if the instance is not UP.
 wire::Listed listed_of(const core::Entry& entry);
 bool passes_all_checks(const wire::Listed& listed);
+bool is_critical(const wire::Listed& listed);
 
 }  // namespace muster::api::consul

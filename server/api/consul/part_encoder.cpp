@@ -106,6 +106,11 @@ bool PartEncoder::is_wanted(const wire::Listed& listed) const {
          (question_.agents.empty() || std::ranges::count(question_.agents, listed.service.agent) > 0);
 }
 
+bool PartEncoder::is_healthy_enough(const wire::Listed& listed) const {
+  if (question_.passing) return passes_all_checks(listed);
+  return !question_.omits_critical || shares_.are_all_critical || !is_critical(listed);
+}
+
 /// Scripts deregister what the agent or health/state/critical shows as critical, so weight 0 does not show there.
 void PartEncoder::add(const core::Entry& entry, JsonWriter& out, ListPart& part) {
   // Many callers, such as Spring's, by default call all that these lists have, whatever their checks say.
@@ -139,7 +144,7 @@ void PartEncoder::add(const core::Entry& entry, JsonWriter& out, ListPart& part)
 void PartEncoder::write_elements(const wire::Listed& listed, JsonWriter& out, ListPart& part) const {
   const Kind kind = question_.kind;
   const std::string& datacenter = source_.datacenter;
-  if (kind == Kind::health && (!question_.passing || passes_all_checks(listed)) && selects(listed))
+  if (kind == Kind::health && is_healthy_enough(listed) && selects(listed))
     wire::write_health_entry(out, listed, datacenter);
   if (kind == Kind::catalog) wire::write_catalog_entry(out, listed, datacenter);
   if (kind == Kind::node_services && selects(listed)) wire::write_service(out, listed.service, datacenter);

@@ -75,6 +75,7 @@ class PartEncoder {
     return filter_.selects({listed, source_.datacenter, check});
   }
   bool is_wanted(const wire::Listed& listed) const;
+  bool is_healthy_enough(const wire::Listed& listed) const;
   const ServiceForm& form_of(const std::string& service);
   void add(const core::Entry& entry, muster::v1::JsonWriter& out, ListPart& part);
   void write_elements(const wire::Listed& listed, muster::v1::JsonWriter& out, ListPart& part) const;

@@ -30,8 +30,8 @@ wire::ItemForm Question::form() const {
 }
 
 std::string Question::key() const {
-  std::string out =
-      list_key({std::to_string(static_cast<int>(kind)), name, passing ? "passing" : "", filter, readable.key()});
+  const char* const health = passing ? "passing" : omits_critical ? "usable" : "";
+  std::string out = list_key({std::to_string(static_cast<int>(kind)), name, health, filter, readable.key()});
   for (const std::string& tag : tags) out += list_key({"tag", tag});
   for (const std::string& agent : agents) out += list_key({"agent", agent});
   return out;

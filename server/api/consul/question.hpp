@@ -36,6 +36,7 @@ struct Question {
   Kind kind = Kind::health;
   std::string name;  ///< the key of a service, a state, or a node
   bool passing = false;
+  bool omits_critical = false;         ///< it leaves out the critical instances, unless all are
   std::vector<std::string> tags = {};  ///< ordered, in lower case
   std::string filter = {};
   std::vector<std::string> agents = {};  ///< if there are any, only what these have registered

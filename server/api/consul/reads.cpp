@@ -7,6 +7,7 @@
 #include "proto/consul/scalars.hpp"
 #include "proto/model/ascii.hpp"
 #include "proto/model/service_alias.hpp"
+#include "server/api/common/client_kind.hpp"
 
 namespace muster::api::consul {
 namespace {
@@ -29,6 +30,8 @@ void Reads::ask(const Exchange& exchange, Question::Kind kind) {
       const auto flag = wire::parse_flag(value);
       if (!flag) return exchange.fail(400, "Invalid value for ?passing");
       question.passing = *flag;
+      // This is Spring Cloud Consul's default, and it then calls every instance of the list, whatever its checks say.
+      question.omits_critical = !*flag && client_kind(exchange.request).java;
     }
   }
   if (question.tags.size() > asked_tags_max || bytes > asked_bytes_max)

@@ -37,17 +37,20 @@ void WeightSummary::add(const WeightSummary& other) {
   highest = std::max(highest, other.highest);
   has_weightless = has_weightless || other.has_weightless;
   has_weighted = has_weighted || other.has_weighted;
+  has_critical = has_critical || other.has_critical;
+  has_usable = has_usable || other.has_usable;
 }
 
 model::Weight WeightSummary::add(const core::Entry& entry, const wire::Listed& listed) {
   const model::Weight weight = weight_for_readers(entry, listed.service);
   add({weight.passing, std::max(weight.passing, weight.warning), weight.passing == 0,
-       weight.passing > 0 && passes_all_checks(listed)});
+       weight.passing > 0 && passes_all_checks(listed), is_critical(listed), !is_critical(listed)});
   return weight;
 }
 
 Shares WeightSummary::shares() const {
-  return {std::max(divisor, (highest + wire::Weights::max - 1) / wire::Weights::max), has_weightless && has_weighted};
+  return {std::max(divisor, (highest + wire::Weights::max - 1) / wire::Weights::max), has_weightless && has_weighted,
+          has_critical && !has_usable};
 }
 
 }  // namespace muster::api::consul

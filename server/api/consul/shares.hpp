@@ -16,6 +16,7 @@ namespace muster::api::consul {
 struct Shares {
   std::uint32_t unit = model::usual_weight;
   bool stops_weightless = false;
+  bool are_all_critical = false;
 
   bool operator==(const Shares&) const = default;
   void show(const core::Entry& entry, const model::Weight& weight, wire::Listed& listed) const;
@@ -25,6 +26,7 @@ struct Shares {
 struct WeightSummary {
   std::uint32_t divisor = model::usual_weight, highest = 0;
   bool has_weightless = false, has_weighted = false;  ///< the second counts only those that pass
+  bool has_critical = false, has_usable = false;
 
   void add(const WeightSummary& other);
   /// Returns the weight of the instance. `listed` is its listed_of().

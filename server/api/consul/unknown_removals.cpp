@@ -29,7 +29,7 @@ Corrector::Commands late_removals_of(const core::Entry& entry, const core::Node&
     const auto by_own_host = last_request_ms({by == check_id, id, service.agent}, *entry.service, node, access);
     const auto by_any = last_request_ms({by == check_id, id, ""}, *entry.service, node, access);
     const bool means_it =
-        by_any > by_own_host && (id == entry.id || !has_id_of_its_host(entry)) && agents.keys(by, id).size() == 1;
+        by_any > by_own_host && (id == entry.id || !is_at_its_agent(entry)) && agents.keys(by, id).size() == 1;
     return means_it ? by_any : by_own_host;
   };
   Corrector::Commands out =
@@ -49,11 +49,19 @@ Corrector::Rule unknown_removals(const Registry& registry, const Access& access,
           .needs_whole_registry = true};
 }
 
-bool has_id_of_its_host(const core::Entry& entry) {
+bool is_at_its_agent(const core::Entry& entry) {
   const wire::Service service = registered_service(entry);
-  return wire::has_default_id(service) &&
-         (is_localhost(service.address) ||
-          service.agent == model::addresses_in(*entry.record.registration->payload).address);
+  return is_localhost(service.address) ||
+         service.agent == model::addresses_in(*entry.record.registration->payload).address;
+}
+
+bool is_hidden_from_other_hosts(const core::Entry& entry, bool for_removal, core::WallMs now_ms) {
+  if (!is_at_its_agent(entry)) return false;
+  if (wire::has_default_id(registered_service(entry))) return true;
+  // A program may register long before its port opens.
+  constexpr core::WallMs start_ms = 120'000;
+  const bool is_starting = entry.times.up_since_ms == 0 && now_ms - entry.times.registered_ms < start_ms;
+  return for_removal && (entry.visible != core::Status::down || is_starting);
 }
 
 }  // namespace muster::api::consul

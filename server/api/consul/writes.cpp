@@ -142,7 +142,8 @@ void Writes::finish(const Search& search, const Agents::Match& match) {
   if (match.entry) {
     if (const auto problem = access_.check_found_service(exchange.request, search.role, *match.entry->service))
       return exchange.fail(*problem);
-    if (match.is_own || settings_.shared_agent || search.id == match.entry->id || !has_id_of_its_host(*match.entry))
+    if (match.is_own || settings_.shared_agent || search.id == match.entry->id ||
+        !is_hidden_from_other_hosts(*match.entry, /*for_removal=*/search.may_be_unknown, registry_.wall_ms()))
       return search.found(*match.entry);
     return exchange.fail(404, "Unknown ID " + in_quotes(search.id) + " on the host " + exchange.host +
                                   ". That of another host is named " + in_quotes(match.entry->id) +

@@ -38,6 +38,39 @@ class OwnAgents(HostsTest):
             self.assertEqual(len(filtered(self.host(4), "agent/services", text).json()), count, text)
         self.daemon.wait_for_log(r"agent/services.*consul\.shared_agent")
 
+    def test_a_host_that_deregisters_its_own_id_before_it_registers_removes_no_neighbour(self) -> None:
+        self.host(21).register("shop", ID="shop-api", Check=PASSING)
+        for path in "service/deregister/shop-api", "check/deregister/service:shop-api":
+            self.assertIn("shop-api@127.0.0.21", self.host(22).put("agent/" + path, status=404).text)
+        self.assertEqual(self.host(22).addresses("shop"), ["127.0.0.21"])
+        self.host(22).put("agent/service/maintenance/shop-api?enable=true")
+        self.host(22).put("agent/service/deregister/shop-api", status=404)
+        self.host(22).put("agent/service/deregister/shop-api@127.0.0.21")
+        self.assertEqual(self.host(22).addresses("shop", ""), [])
+
+    def test_another_host_removes_an_instance_that_has_failed_but_none_that_starts(self) -> None:
+        self.host(23).register("cart", ID="cart-api", Check={"TTL": "1h"})
+        self.host(24).put("agent/service/deregister/cart-api", status=404)
+        for result in "pass", "fail":
+            self.host(23).put(f"agent/check/{result}/service:cart-api")
+        self.host(24).put("agent/service/deregister/cart-api")
+        self.host(25).register("base", ID="db", Address="127.0.0.26")
+        self.host(24).put("agent/service/deregister/db")
+        self.assertEqual([self.host(24).addresses(name, "") for name in ("cart", "base")], [[], []])
+
+    def test_springs_default_request_gets_no_critical_instance_while_another_works(self) -> None:
+        spring = Consul(consul_port(self.daemon), headers={"User-Agent": "Apache-HttpClient/4.5.14 (Java/25)"})
+        both = ["127.0.0.27", "127.0.0.28"]
+        for number in 27, 28:
+            self.host(number).register("stock", Check=PASSING)
+        self.host(27).put("agent/check/fail/service:stock")
+        self.host(28).put("agent/check/warn/service:stock")
+        self.assertEqual(spring.addresses("stock", "passing=false"), both[1:])
+        self.assertEqual(spring.addresses("stock", ""), both)
+        self.assertEqual(self.host(4).addresses("stock", "passing=false"), both)
+        self.host(28).put("agent/check/fail/service:stock")
+        self.assertEqual(spring.addresses("stock", "passing=false"), both)
+
     def test_a_new_address_replaces_a_dead_one_and_keeps_its_checks_and_maintenance(self) -> None:
         host, port = self.host(5), cluster.free_port()
         host.register("moves", ID="m", Address="127.0.0.50", Port=port, Check=PASSING)
