@@ -249,6 +249,20 @@ void Catalog::set_silent_own(std::string_view service, std::size_t count) {
     changed_standings_.insert(*known->name);
 }
 
+void Catalog::set_most_have_failed(std::string_view service, bool have) {
+  const Service* const known = find_service(service);
+  if (known != nullptr && known->standings && known->standings->set_most_have_failed(have))
+    changed_standings_.insert(*known->name);
+}
+
+std::vector<const Service*> Catalog::services_with_reserves() const {
+  std::vector<const Service*> out;
+  if (reserves_ == 0) return out;
+  for (const auto& [name, service] : services_)
+    if (service->standings) out.push_back(service.get());
+  return out;
+}
+
 std::optional<std::string> Catalog::take_changed_standings() {
   if (changed_standings_.empty()) return std::nullopt;
   return std::move(changed_standings_.extract(changed_standings_.begin()).value());

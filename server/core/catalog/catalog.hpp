@@ -111,6 +111,10 @@ class Catalog {
   bool has_changed_standings() const { return !changed_standings_.empty(); }
   /// See Standings::set_silent(). Does nothing unless the service has a reserve.
   void set_silent_own(std::string_view service, std::size_t count);
+  /// The same for Standings::set_most_have_failed().
+  void set_most_have_failed(std::string_view service, bool have);
+  /// In no particular order.
+  std::vector<const Service*> services_with_reserves() const;
   /// The number of live instances that are reserves.
   std::size_t reserves() const { return reserves_; }
   /// The number of late leases, whichever node is their home.

@@ -103,6 +103,7 @@ class Records {
   /// Lets each reserve begin or cease to be idle, if changes of other instances call for that.
   void settle_reserves();
   void set_silent_own(std::string_view service, std::size_t count) { catalog_.set_silent_own(service, count); }
+  void set_most_have_failed(std::string_view service, bool have) { catalog_.set_most_have_failed(service, have); }
   /// Precondition: the instance is live and checked.
   void set_suspicion(Slot& slot, Suspicion suspicion);
   /// Whether a service has lost its last instance that is UP while others are presumed dead, since the last call.

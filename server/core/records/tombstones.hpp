@@ -67,6 +67,11 @@ class Tombstones {
   /// Estimates of the memory of the records that are not archived, and of the archived ones.
   std::size_t bytes() const { return bytes_; }
   std::size_t archive_bytes() const { return archive_bytes_; }
+  /// The number of records of a service, with the archived ones.
+  std::size_t count(std::string_view service) const {
+    const auto found = by_service_.find(service);
+    return found == by_service_.end() ? 0 : found->second.size();
+  }
   /// Calls `f` with the records of a service, or of all services if the name is empty.
   template <class F>
   void for_each(const std::string& service, F&& f) const {

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "proto/model/ascii.hpp"
+#include "server/core/values/copies.hpp"
 
 namespace muster::core {
 namespace {
@@ -22,6 +23,12 @@ std::string metadata_value(const Record& record, std::string_view key) {
 
 bool is_sound_reserve(Standing standing) {
   return standing.rank == Rank::reserve && standing.doubt == Doubt::none && !standing.is_weightless;
+}
+
+/// A standby that was registered by hand may be a database, which must not serve beside its primary. And whoever sets a
+/// threshold has said when the reserve is needed.
+bool helps_survivors(const Entry& reserve) {
+  return is_id_of_copy(reserve.id) && metadata_value(reserve.record, threshold_key).empty();
 }
 
 }  // namespace
@@ -90,6 +97,7 @@ bool Standings::can_replace_silent_majority() const {
 
 bool Standings::is_idle(const Entry& entry) const {
   if (is_sound_reserve(entry.standing) && can_replace_silent_majority()) return false;
+  if (is_sound_reserve(entry.standing) && have_most_failed_ && helps_survivors(entry)) return false;
   return holds_back(entry.standing, highest_threshold_ > 1 ? threshold_of(entry) : 1);
 }
 

@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 #include "server/core/values/view.hpp"
 
@@ -28,6 +29,8 @@ class Standings {
   bool remove(const Entry& entry);
   /// The number of the service's own instances that do not respond: see PartialOutages.
   bool set_silent(std::size_t count);
+  /// Whether most of its own instances have failed: see FailedMajorities.
+  bool set_most_have_failed(bool have) { return std::exchange(have_most_failed_, have) != have; }
 
   /// Whether an instance that is UP or idle should be idle.
   bool is_idle(const Entry& entry) const;
@@ -54,6 +57,7 @@ class Standings {
   std::uint32_t reserves_ = 0;
   std::uint32_t doubted_reserves_in_use_ = 0, sound_reserves_in_use_ = 0;
   std::uint32_t silent_ = 0;
+  bool have_most_failed_ = false;
   std::uint32_t highest_threshold_ = 1;  ///< that any reserve has had
 };
 

@@ -17,6 +17,7 @@ namespace muster::sim {
 namespace {
 
 constexpr model::Status in_use = model::Status::up, kept_idle = model::Status::out_of_service;
+const std::string imported = "muster-sync.west.10.9.0.1:80";
 
 core::Register with_rank(const std::string& id, const char* rank, const char* weight = "100",
                          const char* below = nullptr) {
@@ -101,6 +102,73 @@ TEST_CASE("if most instances are silent, as many sound reserves take their place
   for (std::size_t i = 0; i < silent; ++i) region.programs[i]->start();
   region.cluster.run_for(6s);
   CHECK(region.all_show("abroad-0", kept_idle));
+}
+
+TEST_CASE("an imported reserve helps the survivors if most own instances have failed, and a standby does not") {
+  const auto [own, failed, helps] = GENERATE(table<std::size_t, std::size_t, bool>(
+      {{20, 19, true}, {200, 190, true}, {3, 2, true}, {20, 11, true}, {20, 10, false}, {2, 1, false}}));
+  CAPTURE(own, failed);
+  Region region(own);
+  region.write(with_rank(imported, "true"));
+  region.write(with_rank("standby", "true"));
+  region.write(with_rank(imported + "2", "true", "100", "1"));
+  for (std::size_t i = 0; i < failed; ++i) region.programs[i]->kill();
+  for (const Time span : {Time(25s), Time(5min)}) {
+    region.cluster.run_for(span);
+    CHECK(region.all_show(imported, helps ? in_use : kept_idle));
+    CHECK(region.all_show("standby", kept_idle));
+    CHECK(region.all_show(imported + "2", kept_idle));
+  }
+  for (std::size_t i = 0; i < failed; ++i) region.programs[i]->start();
+  region.cluster.run_for(8s);
+  CHECK(region.all_show(imported, kept_idle));
+}
+
+TEST_CASE("an imported reserve helps for an hour after the evictions, also at a node that restarts meanwhile") {
+  Region region(5);
+  region.write(with_rank(imported, "true"));
+  for (std::size_t i = 0; i < 4; ++i) region.programs[i]->kill();
+  region.cluster.run_for(2min);
+  REQUIRE(region.listed_by_none("0"));
+  region.cluster.machine(2).kill();
+  region.cluster.machine(2).start();
+  region.cluster.run_for(55min);
+  CHECK(region.all_show(imported, in_use));
+  region.cluster.run_for(10min);
+  CHECK(region.all_show(imported, kept_idle));
+}
+
+TEST_CASE("an imported reserve stays idle while a service is scaled down, drained or replaced") {
+  Region region(0);
+  region.write(with_rank(imported, "true"));
+  const auto start = [&](int number) { region.write(with_rank(std::to_string(number), "false")); };
+  for (int number = 0; number < 10; ++number) start(number);
+  const auto run_and_check = [&](int seconds) {
+    for (; seconds > 0; --seconds) {
+      region.cluster.run_for(1s);
+      REQUIRE(region.all_show(imported, kept_idle));
+    }
+  };
+  SECTION("all but one report DOWN, and deregister, as Spring does") {
+    for (int number = 1; number < 10; ++number)
+      region.write(core::SetStatus{key(std::to_string(number)), model::Status::down});
+    run_and_check(3);
+    for (int number = 1; number < 10; ++number) region.write(cancel(std::to_string(number)));
+  }
+  SECTION("all but one are drained, and then fail") {
+    for (int number = 1; number < 10; ++number) {
+      region.write(core::SetOverride{.key = key(std::to_string(number))});
+      region.write(core::SetStatus{key(std::to_string(number)), model::Status::down});
+    }
+  }
+  SECTION("each is replaced three times, and the dead stay listed") {
+    for (int number = 0; number < 30; ++number) {
+      start(number + 10);
+      region.write(core::SetStatus{key(std::to_string(number)), model::Status::down});
+      run_and_check(1);
+    }
+  }
+  run_and_check(30);
 }
 
 TEST_CASE("a reserve that names a number gets calls while fewer own instances work") {
