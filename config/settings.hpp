@@ -90,7 +90,7 @@ struct CrashDetection {
 
 struct Checks {
   std::vector<std::string> allow;
-  bool hide_succeeded = false;
+  bool hide_succeeded = true;
   std::string ca_file;
   std::string certificate_file;
   std::string key_file;

@@ -48,7 +48,7 @@ struct CrashDetectionSettings {
 
 struct CheckSettings {
   std::vector<model::IpNetwork> allow = {};  ///< see model::may_check()
-  bool hide_succeeded = false;               ///< see successors.hpp
+  bool hide_succeeded = true;                ///< see successors.hpp
 };
 
 /// What the records may take, by memory_of(). See memory_budget.hpp and Lifecycle::trim_tombstones().

@@ -67,6 +67,8 @@ namespace field {
 // See values/failure_facts.hpp.
 inline constexpr Field<std::uint64_t> hash_of_own_address{"address"};
 inline constexpr Field<WallMs> appeared{"appeared"}, heard{"heard"};
+/// When the service of a checked instance first registered at its port, with any id. Releases up to 0.7.0 lack it.
+inline constexpr Field<WallMs> service_appeared{"appeared.service"};
 inline constexpr Field<Failure> failure{"failure"};
 /// The instance was hidden because the check with this hash got no response, and it has not passed since.
 inline constexpr Field<std::uint64_t> silent_check{"silent"};

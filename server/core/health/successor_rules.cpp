@@ -4,6 +4,8 @@
 #include <optional>
 #include <tuple>
 
+#include "server/core/encoding/dated_writes.hpp"
+#include "server/core/encoding/wall_times.hpp"
 #include "server/core/values/checked_record.hpp"
 
 namespace muster::core {
@@ -22,28 +24,63 @@ bool send_same_requests(const CheckTarget& a, const CheckTarget& b) {
   return request(a) == request(b) && std::ranges::equal(a.further, b.further, send_same_requests);
 }
 
-bool follows_failed_check(const Record& newer, const Record& older) {
-  const std::optional<Failure> failure = last_failure(older);
-  if (!failure || !is_checked(newer)) return false;
-  const WallMs newer_ms = appeared_ms(newer);
+WallMs service_appeared_ms_of(const Record& record) {
+  return field::service_appeared.in(record).value.value_or(appeared_ms(record));
+}
+
+bool follows_failed_check(const Entry& newer, const Entry& older) {
+  const std::optional<Failure> failure = last_failure(older.record);
+  if (!failure || !is_checked(newer.record)) return false;
+  const bool is_same_service = *newer.service == *older.service;
+  const WallMs newer_ms = is_same_service ? appeared_ms(newer.record) : service_appeared_ms_of(newer.record);
   return newer_ms >= failure->began_ms &&
          (failure->ended_ms == 0 || newer_ms <= failure->ended_ms + time_to_register_ms) &&
-         send_same_requests(check_target_of(*newer.registration->payload),
-                            check_target_of(*older.registration->payload));
+         send_same_requests(check_target_of(*newer.record.registration->payload),
+                            check_target_of(*older.record.registration->payload));
 }
 
 }  // namespace
 
-bool is_successor(const Record& newer, const Record& older) {
-  if (!has_own_address(older) || !has_own_address(newer)) return false;
-  return is_checked(older) ? follows_failed_check(newer, older) : appeared_ms(newer) > last_heard_ms(older);
+bool is_successor(const Entry& newer, const Entry& older) {
+  if (!has_own_address(older.record) || !has_own_address(newer.record)) return false;
+  if (is_checked(older.record)) return follows_failed_check(newer, older);
+  return appeared_ms(newer.record) > last_heard_ms(older.record);
+}
+
+std::optional<WallMs> service_appeared_ms(const PortIndex& ports, const Tombstones& tombstones, const Slot& slot,
+                                          const Endpoints& endpoints) {
+  if (!ports.has_others(endpoints, slot)) return std::nullopt;
+  std::optional<WallMs> out;
+  const auto note = [&out](const Record& earlier) {
+    const WallMs earlier_ms = service_appeared_ms_of(earlier);
+    out = std::min(out.value_or(earlier_ms), earlier_ms);
+  };
+  WallMs neighbours_appeared_ms = 0, neighbours_heard_ms = 0;
+  for (const Slot* other : ports.at(endpoints[0], PortIndex::neighbours_max)) {
+    const Record& record = other->entry->record;
+    if (other->service != slot.service) {
+      neighbours_appeared_ms = std::max(neighbours_appeared_ms, appeared_ms(record));
+      neighbours_heard_ms = std::max(neighbours_heard_ms, last_heard_ms(record));
+    } else if (other != &slot && find_successor(ports, *other) == nullptr) {
+      note(record);
+    }
+  }
+  // One that has left was in the neighbours' process if it left after they came, and did not come long after them.
+  tombstones.for_each(*slot.service->name, [&](const EntryPtr& ended) {
+    const Record& record = ended->record;
+    if (!record.registration || !is_deregistered(record) || !share_endpoint(endpoints_of(record), endpoints)) return;
+    if (time_of_write(record, record.tombstone->cancelled) > neighbours_appeared_ms &&
+        service_appeared_ms_of(record) <= neighbours_heard_ms + time_to_register_ms)
+      note(record);
+  });
+  return out;
 }
 
 const Slot* find_successor(const PortIndex& ports, const Slot& slot) {
   const Slot* out = nullptr;
   for (const Slot* other : ports.neighbours_of(slot))
     if ((out == nullptr || appeared_ms(other->entry->record) > appeared_ms(out->entry->record)) &&
-        is_successor(other->entry->record, slot.entry->record))
+        is_successor(*other->entry, *slot.entry))
       out = other;
   return out;
 }

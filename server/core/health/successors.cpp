@@ -140,7 +140,7 @@ void Successors::review_suspected(SuccessorsByInstance& of_one_service) {
       const Record& record = slot->entry->record;
       successor = catalog.find_live(place->second);
       if (successor == nullptr || !share_endpoint(endpoints_of(record), endpoints_of(successor->entry->record)) ||
-          !is_successor(successor->entry->record, record))
+          !is_successor(*successor->entry, *slot->entry))
         successor = find_successor(catalog.ports(), *slot);
       if (successor == nullptr) checks_.set_suspicion(*slot, Suspicion::none);
     }
@@ -155,7 +155,12 @@ void Successors::review_suspected(SuccessorsByInstance& of_one_service) {
   const auto serves = [](const Slot* slot) { return slot->entry->visible == Status::up && !slot->is_overdue(); };
   const bool hides = settings_.checks.hide_succeeded && applies(Guess::checked_successor) &&
                      std::cmp_greater(catalog.serving(*suspects[0]->service), std::ranges::count_if(suspects, serves));
-  for (Slot* slot : suspects) checks_.set_suspicion(*slot, hides ? Suspicion::hides : Suspicion::warns);
+  for (Slot* slot : suspects) {
+    // 0.7.0 may have left a suspected instance UP, and an upgrade must not take that out of service.
+    const Record& successor = catalog.find_live(of_one_service.at(slot->key_hash))->entry->record;
+    const bool may_hide = field::service_appeared.in(successor).version || is_unreachable(slot->entry->record);
+    checks_.set_suspicion(*slot, hides && may_hide ? Suspicion::hides : Suspicion::warns);
+  }
 }
 
 void Successors::heard_from(Slot& slot) {

@@ -14,8 +14,8 @@ namespace muster::core {
 ///
 /// * A lease that expires with a successor gets a note, which sets Slot::lease_is_succeeded at every node until the
 ///   next heartbeat. If heartbeats may arrive at an unreachable node, a probe must also have found the port closed.
-/// * A checked instance with a successor is *suspected*. That hides it only with `checks.hide_succeeded`, and only
-///   while an instance of its service that is not suspected serves.
+/// * A checked instance with a successor is *suspected*. That hides it while an instance of its service that is not
+///   suspected serves, unless `checks.hide_succeeded` is off.
 ///
 /// A healthy lease gets notes only if it shares its port: one for its address, and one for its first heartbeat after
 /// each newcomer.

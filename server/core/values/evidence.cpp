@@ -41,7 +41,7 @@ constexpr std::array<EvidenceWords, 19> evidence_words{{
      "for "
      "self_preservation.preserve_max_infrastructure_s"},
     {"check_passed", "its check passes, but a newer instance at its address and port may be the one that responds"},
-    {"succeeded", "checks.hide_succeeded hides it, because a newer instance may be the one that passes its check"},
+    {"succeeded", "a newer instance has taken its address and port, and may be the one that passes its check"},
     {"check_unknown", "only a later release can run its check, so it keeps the status that such a node has given it"},
     {"not_checked", "it has neither a lease nor a check, so it keeps its status until it is deregistered"},
 }};

@@ -5,8 +5,8 @@
 
 #include "tests/sim/cluster/fleet.hpp"
 
-// Goal: an instance that passes its check gets calls, even if a newer one has registered at its port. The nodes warn if
-// the newer one may have taken the port, and hide the older one only if the operator asks for that.
+// Goal: an instance that passes its check gets calls, even if a newer one has registered at its port. If the newer one
+// seems to have taken the port, the nodes warn, and hide the older one unless the operator has turned that off.
 // Method: `orders` has a healthy instance, and an old one at a port that each test opens and closes.
 namespace muster::sim {
 namespace {
@@ -86,7 +86,8 @@ struct SharedPort : Fleet {
 
 }  // namespace
 
-TEST_CASE("successors: a suspected instance gets calls, and the warning lasts until somebody speaks for it") {
+TEST_CASE(
+    "successors: without hiding, a suspected instance gets calls, and the warning lasts until somebody speaks for it") {
   SharedPort port(GENERATE(1u, 3u));
   port.replace_old(GENERATE(CheckOutcome::refused, CheckOutcome::timed_out));
   port.cluster.run_for(15s);
@@ -122,7 +123,7 @@ TEST_CASE("successors: a suspected instance gets calls, and the warning lasts un
   port.expect(Status::up, "");
 }
 
-TEST_CASE("successors: with the setting, a suspected instance is never UP, and is not removed") {
+TEST_CASE("successors: a suspected instance is never UP, and is not removed") {
   SharedPort port(GENERATE(1u, 3u), /*hides=*/true);
   port.replace_old(GENERATE(CheckOutcome::refused, CheckOutcome::timed_out));
   for (int second = 0; second < 150; ++second) {
@@ -226,6 +227,34 @@ TEST_CASE("successors: instances that share a process or an ingress are not susp
   port.see(failure);
   port.see(CheckOutcome::passed);
   port.expect(Status::up, "");
+}
+
+TEST_CASE("successors: a process with two names keeps both if it restarts with a new id for one of them") {
+  SharedPort port(GENERATE(1u, 3u), /*hides=*/true);
+  port.add({new_key});
+  port.cluster.run_for(10min);
+  const bool deregisters = GENERATE(true, false);
+  if (deregisters) port.cluster.machine(0).ask(core::Cancel{new_key});
+  port.see(CheckOutcome::refused);
+  port.outcome = CheckOutcome::passed;
+  port.add({{"billing", "newer"}});
+  port.cluster.run_for(15s);
+  for (const std::size_t node : port.cluster.members()) {
+    CHECK(port.old_at(node).entry->visible == Status::up);
+    // Its earlier id would double the process's share, and escape a drain of the new one.
+    if (!deregisters) CHECK(port.cluster.node(node).instance(new_key).entry->visible == Status::down);
+  }
+}
+
+TEST_CASE("successors: a successor that deregisters and restarts does not bring the dead instance back") {
+  SharedPort port(GENERATE(1u, 3u), /*hides=*/true);
+  port.cluster.run_for(10min);
+  port.replace_old();
+  port.cluster.machine(0).ask(core::Cancel{new_key});
+  port.see(CheckOutcome::passed);
+  port.replace_old();
+  port.cluster.run_for(15s);
+  port.expect(Status::down, "new");
 }
 
 }  // namespace muster::sim

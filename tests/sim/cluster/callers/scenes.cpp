@@ -33,13 +33,6 @@ SiteOptions checked(std::uint64_t seed) {
   return small_site(seed, Health::check, {2, 6});
 }
 
-/// Without `checks.hide_succeeded`, a dead instance gets calls whenever its check passes.
-SiteOptions pods(std::uint64_t seed) {
-  SiteOptions site = checked(seed);
-  site.hides_succeeded = true;
-  return site;
-}
-
 /// Like Consul's clients, each instance knows one node.
 SiteOptions with_ttls(std::uint64_t seed) {
   SiteOptions site = small_site(seed, Health::ttl, {2, 6});
@@ -315,8 +308,8 @@ constexpr Scene all_scenes[] = {
     {"container-after-restart", leased<>, killed_after_restart, 170s, a_tenth},
     {"killed-during-restart", leased<3, 120>, killed_during_restart, 140s, a_tenth},
     {"reused-leased", leased<>, reused_at_once, 110s, a_tenth},
-    {"reused-checked", pods, reused_after_silence, 180s, a_tenth},
-    {"reused-checked-restart", pods, reused_and_nodes_restart, 180s, a_tenth},
+    {"reused-checked", checked, reused_after_silence, 180s, a_tenth},
+    {"reused-checked-restart", checked, reused_and_nodes_restart, 180s, a_tenth},
     {"reused-preserved", clients_of<leased<3, 10>, Manner::eureka>, reused_after_lost_node, 300s, a_tenth},
     {"replaced-checked", checked, replaced_without_deregistration, 300s, a_tenth},
     {"two-waves-checked", ten<checked>, two_waves, 180s, a_tenth},

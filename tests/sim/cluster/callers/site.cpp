@@ -19,7 +19,6 @@ ClusterOptions cluster_options(const SiteOptions& site) {
   options.settings.crash_detection.enabled = site.probes != Probes::disabled;
   if (const auto all = model::parse_ip_network("10.0.0.0/8")) options.settings.checks.allow = {*all};
   if (site.probes_any_address) options.settings.crash_detection.allow = options.settings.checks.allow;
-  options.settings.checks.hide_succeeded = site.hides_succeeded;
   if (site.silence)
     options.settings.crash_detection.silence = std::chrono::duration_cast<std::chrono::milliseconds>(*site.silence);
   options.snapshot_period = std::chrono::seconds(site.lease.interval_s) * 2;

@@ -29,7 +29,6 @@ struct SiteOptions {
   Health health = Health::lease;
   std::optional<Time> poll_period = {};  ///< of the callers; if empty, a third of the interval
   bool probes_any_address = false;       ///< sets `crash_detection.allow`
-  bool hides_succeeded = false;          ///< sets `checks.hide_succeeded`
   bool clients_back_off = false;         ///< see InstanceOptions::backs_off
   std::optional<Time> silence = {};      ///< sets `crash_detection.silence_ms`
 
