@@ -16,6 +16,7 @@ add_executable(muster_cli
   change/cancel.cpp
   change/drain.cpp
   change/enable.cpp
+  change/host_drains.cpp
   change/preservation.cpp
   change/retire.cpp
   change/stop_waiting.cpp

@@ -83,9 +83,11 @@ std::string api_of(const Document& instance) {
 
 std::string override_text(const Document& status_override, const Document& since) {
   std::vector<std::string> drains;
-  for (const Document& drain : status_override["drains"].items()) drains.push_back(override_text(drain, Document()));
+  const std::vector<Document> owned = status_override["drains"].items();
+  for (const Document& drain : owned) drains.push_back(override_text(drain, owned.size() == 1 ? since : Document()));
   if (!drains.empty()) return joined(drains, "; also ");
-  const std::string owner = status_override["owner"] ? "(owner: " + status_override["owner"].text() + ")" : "";
+  const std::string name = status_override["owner"].text();
+  const std::string owner = name.empty() || status_override["by"].is(name) ? "" : "(owner: " + name + ")";
   const Document value = status_override["value"];
   const std::string what = value.is("OUT_OF_SERVICE") ? "drained" : "set to " + value.text();
   const std::string end = time_until(status_override["until"]);

@@ -77,11 +77,16 @@ void Session::read_pages(const std::string& path, Admin::Query query,
   }
 }
 
+Document Session::whoami() {
+  if (!whoami_) {
+    const auto response = admin_.whoami();
+    if (response) whoami_ = Document::parse(response->body);
+  }
+  return whoami_;
+}
+
 bool Session::reads_only_some_services() {
-  const auto response = admin_.whoami();
-  if (!response) return false;
-  const Document me = Document::parse(response->body);
-  const std::vector<Document> roles = me["roles"].items();
+  const std::vector<Document> roles = whoami()["roles"].items();
   return std::ranges::any_of(roles, [](const Document& role) { return role.text().starts_with("read:"); }) &&
          std::ranges::none_of(roles, [](const Document& role) { return role.is("read"); });
 }

@@ -46,6 +46,8 @@ class Session {
   /// The same for an id that is neither registered in the service nor among `other_ids`, which may be suggested too.
   std::string doubt_about(const std::string& service, const std::string& id, std::vector<std::string> other_ids = {});
 
+  /// The document of /v1/whoami. Null if no node gives it.
+  Document whoami();
   /// Whether the token's role `read` has patterns. False if the node does not say.
   bool reads_only_some_services();
 
@@ -58,6 +60,7 @@ class Session {
   bool json_;
   std::string node_;
   bool isolated_ = false;
+  Document whoami_;
 };
 
 Settings settings_for_commands(const Arguments& arguments);

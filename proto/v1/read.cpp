@@ -107,7 +107,7 @@ Read<Drain> read_drain(std::string_view body, std::size_t reason_bytes_max, int 
     drain.ttl_s = static_cast<std::uint32_t>(seconds);
     return true;
   });
-  if (faults.none() && !drain.owner.empty()) check_drain_text("reason", drain.reason, owned_reason_bytes_max, faults);
+  if (faults.none()) check_drain_text("reason", drain.reason, owned_reason_bytes_max, faults);
   return result(faults, std::move(drain));
 }
 

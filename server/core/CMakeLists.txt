@@ -42,6 +42,7 @@ add_library(muster_core STATIC
   health/crash_detector.cpp
   health/crash_detector_departures.cpp
   health/crash_detector_ports.cpp
+  health/failed_majorities.cpp
   health/kept_connections.cpp
   health/liveness.cpp
   health/looks.cpp
@@ -84,6 +85,7 @@ add_library(muster_core STATIC
   node/replica.cpp
   node/spare_room.cpp
   node/status_writes.cpp
+  records/host_drains.cpp
   records/overrides.cpp
   records/records.cpp
   records/tombstones.cpp

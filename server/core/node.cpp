@@ -11,6 +11,7 @@
 #include "server/core/catalog/supplies.hpp"
 #include "server/core/cluster/confirmations.hpp"
 #include "server/core/encoding/dated_writes.hpp"
+#include "server/core/health/failed_majorities.hpp"
 #include "server/core/health/returning_peers.hpp"
 #include "server/core/health/silent_hosts.hpp"
 #include "server/core/node/beacons.hpp"
@@ -66,11 +67,13 @@ class Node::Impl {
   SpareRoom spare_room{settings, time, records.catalog(), refill};
   Lifecycle lifecycle{settings, time, records, leases, overrides, tombstones, crashes, checks, budget};
   StatusWrites status_writes{settings, records, overrides, crashes, time};
-  Registrations registrations{settings, time,   membership, records,       leases, overrides,
-                              crashes,  checks, lifecycle,  status_writes, budget, spare_room};
+  HostDrains host_drains{settings, time, replication, records, overrides};
+  FailedMajorities failed_majorities{time, records, tombstones};
+  Registrations registrations{settings, time,      membership,    records, leases,     overrides,  crashes,
+                              checks,   lifecycle, status_writes, budget,  spare_room, tombstones, host_drains};
   Commands commands{settings,  time,          membership,    records,    leases,   overrides,
                     startup,   crashes,       checks,        successors, liveness, cluster_preservation,
-                    lifecycle, status_writes, registrations, names,      budget};
+                    lifecycle, status_writes, registrations, names,      budget,   host_drains};
   Replica replica{settings,  time,       membership, replication, records, leases,
                   overrides, tombstones, startup,    names,       checks,  lifecycle};
   ChangeFeed change_feed{settings, replication, records, tombstones, replica};
@@ -218,6 +221,8 @@ void Node::Impl::on(Timer) {
   returning_peers.pass_time();
   liveness.judge(silent_hosts.pass_time());
   liveness.pass_time();
+  failed_majorities.pass_time();
+  if (startup.ready()) host_drains.pass_time();
   ports.pass_time();
   silent_hosts.begin_roll_calls();
   leases.states().pass_time();
@@ -430,6 +435,16 @@ EntryPtr Node::ended(const Key& key) const {
 EntryPtr Node::orphaned(const Key& key) const {
   const auto found = impl_->overrides.orphaned().find(key);
   return found != impl_->overrides.orphaned().end() ? found->second->entry : nullptr;
+}
+
+std::vector<EntryPtr> Node::host_drains() const {
+  std::vector<EntryPtr> out;
+  for (const auto& [key, slot] : impl_->overrides.of_hosts()) out.push_back(slot->entry);
+  return out;
+}
+
+std::string Node::host_name_at(std::string_view address) const {
+  return impl_->host_drains.name_at(address);
 }
 
 std::uint64_t Node::orphaned_overrides_revision() const {

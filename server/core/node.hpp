@@ -185,6 +185,10 @@ class Node {
   std::uint64_t orphaned_overrides_revision() const;
   /// The record of this key if it has an orphaned override, or null.
   EntryPtr orphaned(const Key& key) const;
+  /// The records that have the drains of hosts, ordered by key. See DrainedMachine.
+  std::vector<EntryPtr> host_drains() const;
+  /// See HostDrains::name_at().
+  std::string host_name_at(std::string_view address) const;
 
   /// Up to which write this node knows the writes of each node. snapshot() has this too, with all records that it
   /// keeps.

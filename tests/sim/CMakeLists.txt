@@ -85,6 +85,7 @@ muster_test_program(sim_tests
     seeds.cpp
     self_preservation_test.cpp
   BATCH
+    cluster/host_drains_test.cpp
     cluster/owned_drains_test.cpp
     parts_merge_test.cpp
   BATCH

@@ -38,7 +38,7 @@ void reaffirm(Session& session, const Batch& batch, BatchResult& result) {
     const auto response = batch.write(instance["service"].text(), instance["id"].text());
     if (response) {
       note_warning(*response, result);
-    } else if (!is_one_of(response.error().problem, {"unknown-instance", "cancelled"}) &&
+    } else if (!is_one_of(response.error().problem, {"unknown-instance", "cancelled", "drained-by-others"}) &&
                !is_of_other_team(response.error())) {
       result.error = response.error();
       return;
@@ -50,6 +50,7 @@ Document write_one(Session& session, const Batch& batch, const Document& row, Ba
   const auto response = batch.write(row["service"].text(), row["id"].text());
   if (!response) {
     const Error& error = response.error();
+    if (error.problem == "drained-by-others") return row.with("result", "kept");
     // One that has left meanwhile gets no calls, and needs no weight.
     if (batch.instances.size() > 1 && is_one_of(error.problem, {"unknown-instance", "cancelled"})) {
       return row.with("result", "gone");

@@ -5,6 +5,7 @@
 #include "client/cli/absent_overrides.hpp"
 #include "client/cli/change/batch.hpp"
 #include "client/cli/change/commands.hpp"
+#include "client/cli/change/host_drains.hpp"
 #include "client/cli/owner.hpp"
 #include "client/cli/sentences.hpp"
 #include "client/cli/service_names.hpp"
@@ -38,21 +39,18 @@ std::vector<std::string> services_left_without(const Selected& selected) {
   return names;
 }
 
-/// Says which instances keep their override, and throws a Failure if callers still get one of them.
-void report_kept(const std::vector<Document>& kept, const Admin::Drain& drain) {
+/// Says which instances keep the caller's earlier drain.
+void report_kept(const std::vector<Document>& kept, const std::string& owner, const Admin::Drain& drain) {
   if (kept.empty()) return;
-  note("an earlier drain or override was kept on " + counted(std::ssize(kept), "instance") +
+  note("your earlier drain was kept on " + counted(std::ssize(kept), "instance") +
        "; --replace, or SERVICE ID, replaces it");
   std::vector<std::string> sooner;
-  std::vector<std::string> up;
   for (const Document& instance : kept) {
-    const auto end = moment_of(drain_of(instance, "")["until"]);
+    const auto end = moment_of(drain_of(instance, owner)["until"]);
     if (end && (drain.length.count() == 0 || *end < current_moment() + drain.length))
       sooner.push_back(name_of(instance));
-    if (instance["status"].is("UP")) up.push_back(name_of(instance));
   }
   if (!sooner.empty()) note("warning: these come back before this drain ends: " + first_of(sooner));
-  if (!up.empty()) throw Failure(exit_failed, "these were set to UP, and still get calls: " + first_of(up));
 }
 
 /// Another procedure may be replacing a process just now. Its instance must not come back when that drain ends.
@@ -86,15 +84,18 @@ int run_drain(const Arguments& arguments) {
     drain.length = std::chrono::ceil<std::chrono::seconds>(*length);
   }
   Session session(arguments);
-  Selected selected =
-      drain.owner.empty() ? select_for_write(session, arguments) : select_with_absent(session, arguments);
+  Selected selected = select_with_absent(session, arguments);
   if (selected.instances.empty()) nothing_selected(session, arguments);
   keep_own_instances(arguments, selected);
+  if (drain.owner.empty() && selects_machines(arguments)) drain.owner = default_owner(session, arguments);
+  // A drain of many instances must not shorten one that the same caller has set for a single one of them.
+  const bool keeps_earlier = drain.owner.empty() && !arguments.has("--replace") && !arguments.has("ID");
+  const std::string owner = keeps_earlier ? default_owner(session, arguments) : drain.owner;
   std::vector<Document> kept;
-  if (drain.owner.empty() && !arguments.has("--replace") && !arguments.has("ID")) {
-    const auto has_override = [](const Document& instance) { return bool(drain_of(instance, "")); };
-    std::ranges::copy_if(selected.instances, std::back_inserter(kept), has_override);
-    std::erase_if(selected.instances, has_override);
+  if (keeps_earlier) {
+    const auto has_own_drain = [&](const Document& instance) { return bool(drain_of(instance, owner)); };
+    std::ranges::copy_if(selected.instances, std::back_inserter(kept), has_own_drain);
+    std::erase_if(selected.instances, has_own_drain);
   }
   const std::string emptied = first_of(services_left_without(selected));
   std::string refusal;
@@ -110,13 +111,13 @@ int run_drain(const Arguments& arguments) {
              .write = [&](const auto& service, const auto& id) { return session.admin().drain(service, id, drain); },
              .before = state_before});
   if (!emptied.empty()) note("warning: this leaves no instance UP in " + emptied);
-  if (!arguments.has("ID")) note("instances that register later with new ids are not covered; run this again for them");
+  cover_new_instances(session, arguments, selected.instances, drain);
   if (!arguments.has("SERVICE")) warn_of_hidden_instances(session);
   if (arguments.has("--host"))
     note("--host knows only the addresses that instances have registered with that name; for others use --address");
   if (!kept.empty() && session.may_lack_writes())
     note("warning: an absent node may have ended a drain that was kept; --replace makes sure that it holds");
-  report_kept(kept, drain);
+  report_kept(kept, owner, drain);
   return exit_done;
 }
 
@@ -127,19 +128,19 @@ Command drain_command() {
           .summary = "Take instances out of service, or a whole host",
           .description =
               "The selected instances are listed as OUT_OF_SERVICE, and must keep responding until their "
-              "callers know. A drain stays with its id, also if the instance restarts; new ids are not "
-              "covered. An earlier drain or override is kept, unless you name the instance or add --replace. "
-              "With --owner, the drain is added to those of others, and replaces only that of the same owner.",
+              "callers know. A drain stays with its id, also if the instance restarts. A drain by --address or --host "
+              "alone also covers the instances that register there later. The drain is yours, and is added to those "
+              "of others. Your earlier drain of an instance is kept, unless you name the instance or add --replace.",
           .parameters = with_selection(
               {{.name = "--reason", .value = "TEXT", .help = "Why; other operators see it", .required = true},
                {.name = "--for", .value = "TIME", .help = "End the drain after this time, such as 30m"},
-               {.name = "--owner", .value = "NAME", .help = "The procedure or team that this drain belongs to"},
+               {.name = "--owner", .value = "NAME", .help = "A procedure or team that owns this drain in your place"},
                {.name = "--by", .value = "NAME", .help = "Your name, shown beside that of the token"},
                {.name = "--force", .help = "Drain even the last instance that is UP"},
-               {.name = "--replace", .help = "Replace earlier drains and overrides that have no owner"},
+               {.name = "--replace", .help = "Replace your earlier drains of the selected instances"},
                with_reserves_parameter(),
                dry_run_parameter()}),
-          .examples = {"muster drain --address 10.0.0.7 --owner hosts --reason 'kernel update' --for 30m",
+          .examples = {"muster drain --address 10.0.0.7 --reason 'kernel update' --for 30m",
                        "muster drain orders o1 --reason 'deploy 42' --dry-run"},
           .run = run_drain};
 }

@@ -44,14 +44,14 @@ int run_enable(const Arguments& arguments) {
     }
     const bool is_meant = arguments.has("ID") || (is_disabled(one) && !one["override"]);
     if (is_meant && one["override"]["drains"])
-      note("warning: " + name_of(one) + " stays out of service until its owners end their drains");
+      note(name_of(one) + " stays out of service until its drains end; see `muster undrain`");
     if (is_meant && is_reserve(one))
       note(name_of(one) + " is a reserve, so it gets calls only while no preferred instance of its service works");
     (is_meant ? batch.instances : batch.kept).push_back(one);
   }
   run_batch(session, arguments, batch);
   if (!std::ranges::all_of(batch.kept, is_only_idle))
-    note("`muster enable SERVICE ID` also ends a drain that has no owner");
+    note("`muster enable SERVICE ID` also ends a status that was set through another API, but no drain");
   return exit_done;
 }
 

@@ -1,12 +1,15 @@
 #include <strings.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
 #include "client/cli/absent_overrides.hpp"
 #include "client/cli/change/batch.hpp"
 #include "client/cli/change/commands.hpp"
+#include "client/cli/change/host_drains.hpp"
 #include "client/cli/owner.hpp"
+#include "client/cli/register/port.hpp"
 #include "client/cli/sentences.hpp"
 #include "client/cli/terminal_text.hpp"
 #include "client/cli/wording.hpp"
@@ -14,12 +17,64 @@
 namespace muster::cli {
 namespace {
 
+/// Which drains the arguments mean. Without --owner, --reason and --all, they are the caller's own.
+class Choice {
+ public:
+  Choice(Session& session, const Arguments& arguments) : reason_(arguments.text("--reason")) {
+    owner_ = owner_in(arguments);
+    is_all_ = arguments.has("--all");
+    const bool names_drains = !owner_.empty() || arguments.has("--reason");
+    if (is_all_ && names_drains) throw Failure(exit_usage, "--all cannot be combined with --owner or --reason");
+    if (arguments.has("--reason") && reason_.empty()) throw Failure(exit_usage, "--reason must not be empty");
+    is_own_ = !is_all_ && !names_drains;
+    if (!is_own_) return;
+    own_ = session.whoami()["drain_owner"].text();
+    if (!arguments.has("SERVICE")) own_of_host_ = session.whoami()["host_drain_owner"].text();
+  }
+
+  bool is_own() const { return is_own_; }
+
+  /// The query that lets the node choose the drains of this instance.
+  Admin::Query query(const Document& row = {}) const {
+    Admin::Query out;
+    if (is_all_) out.emplace_back("all", "true");
+    if (!reason_.empty()) out.emplace_back("reason", reason_);
+    if (!owner_.empty()) out.emplace_back("owner", owner_);
+    if (has_drain_of_host(row)) out.emplace_back("owner", own_of_host_);
+    return out;
+  }
+
+  /// The drains of this instance that the request is expected to end. The node has the last word.
+  std::vector<Document> meant(const Document& row) const {
+    if (has_drain_of_host(row)) return {drain_of(row, own_of_host_)};
+    if (is_own_ && drain_of(row, own_)) return {drain_of(row, own_)};
+    std::vector<Document> drains = drains_of(row);
+    std::erase_if(drains, [&](const Document& drain) { return !is_meant(drain); });
+    // The reason of the whole override joins those of its drains, and stands for them all.
+    const bool names_all = owner_.empty() && !reason_.empty() && row["override"]["reason"].is(reason_);
+    return drains.empty() && names_all ? drains_of(row) : drains;
+  }
+
+ private:
+  bool has_drain_of_host(const Document& row) const { return !own_of_host_.empty() && drain_of(row, own_of_host_); }
+
+  bool is_meant(const Document& drain) const {
+    // A caller without a token owns its drains by its address, and may have another by now.
+    if (is_own_) return !drain["owner"] || normal_address(drain["owner"].text());
+    return (owner_.empty() || drain["owner"].is(owner_)) && (reason_.empty() || drain["reason"].is(reason_));
+  }
+
+  std::string owner_, reason_;
+  std::string own_, own_of_host_;  ///< the caller's default owners, as far as the selection means them
+  bool is_all_ = false, is_own_ = false;
+};
+
 /// Returns the different reasons of the drains, in quotes.
-std::vector<std::string> drain_reasons(const std::vector<Document>& instances) {
+std::vector<std::string> drain_reasons(const std::vector<Document>& drains) {
   std::set<std::string> reasons;
-  for (const Document& instance : instances) {
-    const std::string reason = instance["override"]["reason"].text();
-    if (is_drained(instance)) reasons.insert(reason.empty() ? "none" : "\"" + reason + "\"");
+  for (const Document& drain : drains) {
+    const std::string reason = drain["reason"].text();
+    if (drain["value"].is("OUT_OF_SERVICE")) reasons.insert(reason.empty() ? "none" : "\"" + reason + "\"");
   }
   return {reasons.begin(), reasons.end()};
 }
@@ -30,40 +85,33 @@ std::vector<std::string> drain_reasons(const std::vector<Document>& instances) {
   nothing_selected(session, arguments, ids);
 }
 
-/// Whether the drain has the owner and the reason that the arguments ask for.
-bool is_meant(const Document& drain, const Arguments& arguments) {
-  return (!arguments.has("--owner") || drain["owner"].is(arguments.text("--owner"))) &&
-         (!arguments.has("--reason") || drain["reason"].is(arguments.text("--reason")));
-}
-
-bool has_meant_drain(const Document& row, const Arguments& arguments) {
-  return is_meant(row["override"], arguments) ||
-         std::ranges::any_of(drains_of(row), [&](const Document& drain) { return is_meant(drain, arguments); });
-}
-
-/// Says whose drains were ended without --owner, and which drains still keep calls away.
-void report_owners(const std::vector<Document>& rows, const Arguments& arguments) {
-  std::set<std::string> ended;
-  std::vector<std::string> left;
+/// Returns the instances that other drains still keep out of service, each with the owners of those.
+std::vector<std::string> drained_by_others(const std::vector<Document>& rows, const Choice& choice,
+                                           const std::set<std::string>& unchanged) {
+  std::vector<std::string> out;
   for (const Document& row : rows) {
-    if (!row["override"]["drains"] && !arguments.has("--owner")) continue;
-    const std::vector<Document> drains = drains_of(row);
-    const auto ends = [&](const Document& drain) { return is_meant(drain, arguments); };
-    const bool ends_all = ends(row["override"]) && std::ranges::none_of(drains, ends);
+    const std::vector<Document> ended = unchanged.contains(key_of(row)) ? std::vector<Document>() : choice.meant(row);
     std::vector<std::string> others;
-    for (const Document& drain : drains) {
-      if (ends_all || ends(drain)) {
-        if (drain["owner"]) ended.insert(drain["owner"].text());
-      } else if (!drain["value"].is("UP")) {
+    for (const Document& drain : drains_of(row)) {
+      const auto is_same = [&](const Document& one) { return one["owner"].text() == drain["owner"].text(); };
+      if (!drain["value"].is("UP") && std::ranges::none_of(ended, is_same))
         others.push_back(drain["owner"].text("no owner"));
-      }
     }
-    if (!others.empty()) left.push_back(name_of(row) + " (" + joined(others) + ")");
+    if (!others.empty()) out.push_back(name_of(row) + " (" + joined(others) + ")");
   }
-  if (!ended.empty() && !arguments.has("--owner"))
-    note(std::string(arguments.has("--dry-run") ? "this would end" : "this ended") + " the drains of these owners: " +
-         joined(std::vector<std::string>(ended.begin(), ended.end())) + "; --owner ends only your own");
-  if (!left.empty()) note("these stay drained by others: " + first_of(left));
+  return out;
+}
+
+/// Says whose drains --all or --reason has ended.
+void report_ended_owners(const std::vector<Document>& rows, const Choice& choice, const Arguments& arguments) {
+  if (choice.is_own() || arguments.has("--owner")) return;
+  std::set<std::string> owners;
+  for (const Document& row : rows)
+    for (const Document& drain : choice.meant(row))
+      if (drain["owner"]) owners.insert(drain["owner"].text());
+  if (owners.empty()) return;
+  note(std::string(arguments.has("--dry-run") ? "this would end" : "this ended") +
+       " the drains of these owners: " + joined(std::vector<std::string>(owners.begin(), owners.end())));
 }
 
 /// Names the selected instances that get no calls all the same, since they say so themselves.
@@ -108,67 +156,96 @@ std::vector<Document> select_to_undrain(Session& session, const Arguments& argum
   return selected.instances;
 }
 
-/// Lets the node choose the drains by their owner and reason.
-Result<Admin::Response> end_meant_drains(Session& session, const std::string& service, const std::string& id,
-                                         const Arguments& arguments) {
-  if (!arguments.has("--reason"))
-    return arguments.has("--owner") ? session.admin().undrain_as(arguments.text("--owner"), service, id)
-                                    : session.admin().undrain(service, id);
-  Admin::Query query{{"reason", arguments.text("--reason")}, {"w", "2"}};
-  if (arguments.has("--owner")) query.emplace_back("owner", arguments.text("--owner"));
-  return session.admin().request(
-      {.method = "DELETE", .path = Admin::instance_path(service, id) + "/drain", .query = std::move(query)});
+/// The absent ones are read before and after, so that none is missed that leaves or returns meanwhile.
+SelectedAbsent select_with_absent_drains(Session& session, const Arguments& arguments, const Choice& choice) {
+  SelectedAbsent absent = select_absent(session, arguments);
+  SelectedAbsent out{select_to_undrain(session, arguments), absent.doubtful};
+  absent.rows.append_range(select_absent(session, arguments).rows);
+  std::set<std::string> seen;
+  for (const Document& row : out.rows) seen.insert(key_of(row));
+  for (const Document& row : absent.rows)
+    if (seen.insert(key_of(row)).second) out.rows.push_back(row);
+  std::erase_if(out.doubtful,
+                [&](const Document& row) { return seen.contains(key_of(row)) || choice.meant(row).empty(); });
+  return out;
+}
+
+/// Sorts the instances into the batch, and refuses it if the caller's drains seem to be of several procedures.
+void plan_undrain(const std::vector<Document>& rows, const Choice& choice, const Arguments& arguments, Batch& batch) {
+  std::vector<Document> ended;
+  for (const Document& row : rows) {
+    const std::vector<Document> meant = choice.meant(row);
+    const bool ends = !meant.empty() && (is_drained(row) || arguments.has("ID"));
+    if (ends) ended.append_range(meant);
+    if (row["override"]) (ends ? batch.instances : batch.kept).push_back(row);
+    if (meant.empty()) batch.as_wanted.push_back(row);
+  }
+  const std::vector<std::string> reasons = drain_reasons(ended);
+  if (reasons.size() > 1 && choice.is_own() && !arguments.has("--force"))
+    batch.refusal = "these drains have different reasons: " + first_of(reasons) +
+                    "; nothing was changed. Choose one with --reason, or end them with --force";
+}
+
+/// Returns the error for a --reason that no selected drain has, or else nothing.
+std::string mismatch_of_reason(const Batch& batch, const Arguments& arguments) {
+  if (!arguments.has("--reason") || !batch.instances.empty()) return "";
+  std::vector<Document> drains;
+  for (const Document& row : batch.kept)
+    for (const Document& drain : drains_of(row))
+      if (!arguments.has("--owner") || drain["owner"].is(arguments.text("--owner"))) drains.push_back(drain);
+  const std::vector<std::string> reasons = drain_reasons(drains);
+  return reasons.empty() ? "" : "no selected drain has this reason, only " + first_of(reasons);
 }
 
 int run_undrain(const Arguments& arguments) {
-  const std::string owner = owner_in(arguments);
   Session session(arguments);
+  const Choice choice(session, arguments);
+  const auto [rows, doubtful] = select_with_absent_drains(session, arguments, choice);
+  std::map<std::string, Document> by_key;
+  for (const Document& row : rows) by_key[key_of(row)] = row;
+  std::set<std::string> unchanged;
   Batch batch{.participle = "undrained", .before = state_before};
-  batch.write = [&](const auto& service, const auto& id) { return end_meant_drains(session, service, id, arguments); };
-  // The absent ones are read before and after, so that none is missed that leaves or returns meanwhile.
-  SelectedAbsent absent = select_absent(session, arguments);
-  std::vector<Document> rows = select_to_undrain(session, arguments);
-  for (const Document& row : select_absent(session, arguments).rows) absent.rows.push_back(row);
-  std::set<std::string> seen;
-  for (const Document& row : rows) seen.insert(key_of(row));
-  for (const Document& row : absent.rows) {
-    if (seen.insert(key_of(row)).second) rows.push_back(row);
-  }
-  std::erase_if(absent.doubtful,
-                [&](const Document& row) { return seen.contains(key_of(row)) || !has_meant_drain(row, arguments); });
+  batch.write = [&](const std::string& service, const std::string& id) {
+    Admin::Query query = choice.query(by_key[service + "/" + id]);
+    query.emplace_back("w", "2");
+    auto response = session.admin().request(
+        {.method = "DELETE", .path = Admin::instance_path(service, id) + "/drain", .query = std::move(query)});
+    if (!response && response.error().problem == "drained-by-others") unchanged.insert(service + "/" + id);
+    return response;
+  };
   const bool may_lack_drains = session.may_lack_writes();
   if (may_lack_drains) {
     note(
         "warning: a node is absent, and drains that only it knows may remain; check `muster instances --drained` when "
         "it is back");
     for (const Document& row : select_possibly_drained(session, arguments))
-      if (!seen.contains(key_of(row))) batch.as_wanted.push_back(row);
+      if (!by_key.contains(key_of(row))) batch.as_wanted.push_back(row);
   }
-  if (rows.empty() && batch.as_wanted.empty() && absent.doubtful.empty()) nothing_to_undrain(session, arguments);
-  for (const Document& row : rows) {
-    const bool ends = row["override"] && has_meant_drain(row, arguments) && (is_drained(row) || arguments.has("ID"));
-    if (row["override"]) (ends ? batch.instances : batch.kept).push_back(row);
-    if (!row["override"] || !has_meant_drain(row, arguments)) batch.as_wanted.push_back(row);
-  }
-  const bool chooses = !owner.empty() || arguments.has("--reason");
-  // An owner whose drain has already ended has nothing left to do.
-  std::vector<Document> mismatched = batch.kept;
-  if (!owner.empty()) std::erase_if(mismatched, [&](const Document& row) { return !drain_of(row, owner); });
-  std::string mismatch;
-  if (const auto reasons = drain_reasons(batch.instances);
-      reasons.size() > 1 && !chooses && !arguments.has("--force")) {
-    batch.refusal = "these drains have different reasons: " + first_of(reasons) +
-                    "; nothing was changed. Choose one with --reason or --owner, or end all with --force";
-  } else if (const auto others = drain_reasons(mismatched); batch.instances.empty() && !others.empty()) {
-    mismatch = "no selected drain has this reason, only " + first_of(others);
-    if (!may_lack_drains) batch.refusal = mismatch + "; nothing was changed";
-  }
+  plan_undrain(rows, choice, arguments, batch);
+  const std::string mismatch = mismatch_of_reason(batch, arguments);
+  if (!mismatch.empty() && !may_lack_drains) batch.refusal = mismatch + "; nothing was changed";
+
+  const bool writes = batch.refusal.empty() && !arguments.has("--dry-run");
+  const auto hosts =
+      writes ? uncover_new_instances(session, arguments, rows, choice.query()) : std::vector<std::string>();
+  if (rows.empty() && batch.as_wanted.empty() && doubtful.empty() && hosts.empty())
+    nothing_to_undrain(session, arguments);
   run_batch(session, arguments, batch);
+  if (batch.instances.empty() && !hosts.empty()) note("new instances get calls again at " + first_of(hosts));
   if (!mismatch.empty()) throw Failure(exit_failed, "at this node, " + mismatch);
-  report_owners(rows, arguments);
-  if (!batch.kept.empty() && owner.empty()) note("`muster undrain SERVICE ID` ends a drain or override that was kept");
+  report_ended_owners(rows, choice, arguments);
   report_still_out(rows);
-  if (!absent.doubtful.empty()) throw Failure(exit_failed, doubtful_text(absent.doubtful));
+  if (const auto others = drained_by_others(rows, choice, unchanged); !others.empty()) {
+    const std::string text = "these stay drained by others: " + first_of(others) + "; --all ends their drains too";
+    const auto is_unchanged = [&](const Document& row) { return unchanged.contains(key_of(row)); };
+    const bool has_ended_none = hosts.empty() && std::ranges::all_of(batch.instances, is_unchanged);
+    if (choice.is_own() && has_ended_none) throw Failure(exit_failed, text);
+    note(text);
+  }
+  const auto has_other_status = [](const Document& row) { return !is_drained(row); };
+  if (!arguments.has("--owner") && std::ranges::any_of(batch.kept, has_other_status))
+    note("`muster undrain SERVICE ID --all` ends an override that was kept");
+  if (!doubtful.empty()) throw Failure(exit_failed, doubtful_text(doubtful));
   return exit_done;
 }
 
@@ -179,16 +256,18 @@ Command undrain_command() {
       .name = "undrain",
       .summary = "End drains",
       .description =
-          "With --owner, it ends only the drains of that owner. Without, it ends those of all owners, and names them. "
-          "It then refuses if the selected instances show different reasons. Another status that was set through the "
-          "Eureka API is ended only if you name the instance. It covers instances that are not registered now, "
-          "by SERVICE, ID, --drained, --address and --host. It exits with 1 if it may have missed one of them.",
-      .parameters = with_selection({{.name = "--owner", .value = "NAME", .help = "Only drains of this owner"},
-                                    {.name = "--reason", .value = "TEXT", .help = "Only drains with this reason"},
-                                    {.name = "--force", .help = "End the drains even if their reasons differ"},
+          "It ends your own drains, and names the owners of those that stay. It exits with 1 if only others have "
+          "drained the instances, and refuses if your drains have different reasons. Your drain of a host ends only "
+          "by a selection without SERVICE. A status other than OUT_OF_SERVICE that was set through the Eureka API is "
+          "ended only if you name the instance. It covers instances that are not registered now, by SERVICE, ID, "
+          "--drained, --address and --host. It exits with 1 if it may have missed one of them.",
+      .parameters = with_selection({{.name = "--all", .help = "End the drains of everybody"},
+                                    {.name = "--owner", .value = "NAME", .help = "End the drains of this owner"},
+                                    {.name = "--reason", .value = "TEXT", .help = "End the drains with this reason"},
+                                    {.name = "--force", .help = "End your drains even if their reasons differ"},
                                     with_reserves_parameter(),
                                     dry_run_parameter()}),
-      .examples = {"muster undrain --address 10.0.0.7 --owner hosts", "muster undrain orders o1"},
+      .examples = {"muster undrain --address 10.0.0.7", "muster undrain orders o1"},
       .run = run_undrain};
 }
 

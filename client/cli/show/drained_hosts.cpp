@@ -33,6 +33,18 @@ std::string drained_host_text(const Document& host) {
   return joined({joined({subject, away, drained, end}), joined(host["reasons"])}, ": ");
 }
 
+/// Names the instances that were drained only because they registered at a drained host.
+std::string advice_for_new_instances(const Document& host) {
+  const Document later = host["new_instances"];
+  std::vector<std::string> names;
+  for (const Document& one : later["drained"].items()) names.push_back(name_of(one));
+  if (const std::int64_t more = later["total"].number() - std::ssize(names); more > 0)
+    names.push_back(std::to_string(more) + " more");
+  if (!names.empty()) return "It has also drained these new instances: " + joined(names) + ".";
+  const bool is_empty = host["instances"].number() + host["absent"].number() == 0;
+  return later && is_empty ? "Instances that register there are drained." : "";
+}
+
 /// The text as one word of a shell. Empty if it has characters that a terminal would not show as they are.
 std::string shell_word(const std::string& text) {
   const auto is_plain = [](unsigned char c) { return std::isalnum(c) != 0 || std::strchr("._-:/@", c) != nullptr; };
@@ -49,15 +61,20 @@ std::set<std::string> options_for_endless_drains(const std::vector<Document>& in
   std::vector<Document> drains;
   for (const Document& instance : instances) std::ranges::copy(drains_of(instance), std::back_inserter(drains));
   const bool are_alike = std::ranges::all_of(drains, [&](const Document& drain) {
-    return !drain["owner"] && !drain["until"] && drain["reason"].is(drains.front()["reason"].text());
+    return !drain["until"] && drain["reason"].is(drains.front()["reason"].text()) &&
+           drain["owner"].text() == drains.front()["owner"].text();
   });
-  if (are_alike) return {""};
+  if (are_alike) return {" --all"};
   std::set<std::string> options;
   for (const Document& drain : drains) {
     if (drain["until"] || !drain["value"].is("OUT_OF_SERVICE")) continue;
-    const std::string word = shell_word(drain[drain["owner"] ? "owner" : "reason"].text());
+    const auto is_timed_and_of_owner = [&](const Document& other) {
+      return other["until"] && other["owner"].text() == drain["owner"].text();
+    };
+    const bool by_owner = drain["owner"] && std::ranges::none_of(drains, is_timed_and_of_owner);
+    const std::string word = shell_word(drain[by_owner ? "owner" : "reason"].text());
     if (word.empty()) return {};
-    options.insert((drain["owner"] ? " --owner " : " --reason ") + word);
+    options.insert((by_owner ? " --owner " : " --reason ") + word);
   }
   return options;
 }
@@ -94,7 +111,9 @@ std::vector<Trouble> drains_in(Session& session, const Document& status) {
   std::vector<Trouble> out;
   out.reserve(hosts.size() + 1);
   for (const Document& host : hosts)
-    out.push_back({drained_host_text(host), advice_for_drains(session, host), host["forgotten"] ? "warning" : "note"});
+    out.push_back({drained_host_text(host),
+                   joined({advice_for_new_instances(host), advice_for_drains(session, host)}, " "),
+                   host["forgotten"] ? "warning" : "note"});
   if (const std::int64_t more = status["drains_total"].number() - std::ssize(hosts); more > 0)
     out.push_back({"There are drains on " + counted(more, "further host") + ".", "", "note"});
   return out;

@@ -2,6 +2,7 @@ target_sources(muster_api PRIVATE
   registration.cpp
   beside_node.cpp
   calls.cpp
+  drain_requests.cpp
   dry_run.cpp
   event_query.cpp
   long_poll.cpp
@@ -14,7 +15,6 @@ target_sources(muster_api PRIVATE
   problems.cpp
   reads.cpp
   recovery.cpp
-  replaced_elsewhere.cpp
   search/counts.cpp
   search/host_rows.cpp
   search/hosts.cpp

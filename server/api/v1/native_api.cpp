@@ -38,6 +38,8 @@ constexpr Route<RouteHandler> routes[] = {
      &Writes::undo_metadata},
     {"/v1/instances", Method::get, Role::read, &Reads::instances},
     {"/v1/hosts", Method::get, Role::read, &Reads::hosts},
+    {"/v1/hosts/drain", Method::put, Role::operate_all, &Writes::drain_hosts},
+    {"/v1/hosts/drain", Method::delete_, Role::operate_all, &Writes::undrain_hosts},
     {"/v1/summary", Method::get, Role::read, &Reads::summary},
     {"/v1/whoami", Method::get, Role::open, &Reads::whoami},
     {"/v1/watch", Method::get, Role::read, &Watches::open},

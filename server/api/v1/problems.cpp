@@ -194,11 +194,17 @@ Problem not_ready_problem() {
 }
 
 std::optional<Problem> owned_drain_problem(const core::Outcome& outcome) {
-  if (outcome.result == core::Result::limit_reached && outcome.limit != core::memory_limit_name)
+  if (outcome.result == core::Result::limit_reached && outcome.limit.empty())
     return make(409, "too-many-owners", "Too many owners have drained this instance",
                 "At most " + std::to_string(core::drain_owners_max) +
                     " owners can drain an instance at a time. End one of their drains first.");
   return outcome_problem(outcome);
+}
+
+Problem drained_by_others(const std::string& owners) {
+  return make(409, "drained-by-others", "Others have drained this instance",
+              "You have no drain on this instance, and it stays drained" + (owners.empty() ? "" : " by: " + owners) +
+                  ". To end their drains too, add all=true, or --all in the CLI.");
 }
 
 std::optional<Problem> spare_room_problem(const core::Outcome& outcome) {

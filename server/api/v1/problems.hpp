@@ -49,7 +49,9 @@ Problem not_ready_problem();
 std::optional<Problem> outcome_problem(const core::Outcome& outcome);
 /// The same for a drain with an owner.
 std::optional<Problem> owned_drain_problem(const core::Outcome& outcome);
-/// The same for a registration that takes only spare room.
+/// An undrain has ended nothing. `owners` lists those of the drains that stay, or is empty.
+Problem drained_by_others(const std::string& owners);
+/// The same as outcome_problem(), for a registration that takes only spare room.
 std::optional<Problem> spare_room_problem(const core::Outcome& outcome);
 /// For a request to put a copy online.
 Problem original_not_up(model::Status reported);

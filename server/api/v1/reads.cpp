@@ -13,6 +13,7 @@
 #include "server/api/v1/problems.hpp"
 #include "server/api/v1/search/page_query.hpp"
 #include "server/api/v1/single_parameters.hpp"
+#include "server/core/encoding/default_owners.hpp"
 
 namespace muster::api::v1 {
 namespace {
@@ -99,6 +100,8 @@ void Reads::whoami(const ExchangePtr& exchange) {
   for (const std::string& role : standing.roles) out.text(role);
   out.close_array();
   out.boolean("patterns_by_parts", true);
+  out.text("drain_owner", core::default_owner(caller.name()));
+  out.text("host_drain_owner", core::default_owner_of_host(caller.identity));
   if (standing.limits.expires_ms) out.time("expires_at", *standing.limits.expires_ms);
   if (!standing.limits.networks.empty()) {
     out.key("networks").open_array();

@@ -1,25 +1,27 @@
 #include "server/api/v1/writes.hpp"
 
+#include <algorithm>
+#include <ranges>
 #include <utility>
 #include <variant>
 
 #include "proto/model/ascii.hpp"
-#include "proto/model/owner_name.hpp"
 #include "proto/model/service_name.hpp"
 #include "proto/v1/read.hpp"
+#include "server/api/common/command_batch.hpp"
 #include "server/api/common/conflict.hpp"
 #include "server/api/http/client_address.hpp"
 #include "server/api/http/content.hpp"
 #include "server/api/http/uri.hpp"
 #include "server/api/http/warning.hpp"
 #include "server/api/v1/beside_node.hpp"
+#include "server/api/v1/drain_requests.hpp"
 #include "server/api/v1/dry_run.hpp"
 #include "server/api/v1/instance_document.hpp"
 #include "server/api/v1/preconditions.hpp"
 #include "server/api/v1/problems.hpp"
 #include "server/api/v1/registration.hpp"
-#include "server/api/v1/replaced_elsewhere.hpp"
-#include "server/core/encoding/author.hpp"
+#include "server/core/encoding/default_owners.hpp"
 #include "server/core/values/copies.hpp"
 #include "server/core/values/replacement.hpp"
 
@@ -193,23 +195,11 @@ void Writes::register_if_true(const ExchangePtr& exchange, core::Register comman
 void Writes::renew(Exchange& exchange) {
   std::optional<model::Incarnation> incarnation;
   if (const auto problem = read_incarnation(exchange.target.query, incarnation)) return refuse(exchange, *problem);
-  if (incarnation && !exchange.request.body.empty()) [[unlikely]]
-    return renew_with_body(exchange, *incarnation);
   core::Renew command{std::move(exchange.key), std::nullopt, {}, false, incarnation};
   // The callback captures only what the response needs, so that it needs no allocation.
   registry_.execute(std::move(exchange.request.caller), std::move(command), /*confirm=*/false,
                     [&responder = *exchange.responder, may_read = exchange.request.may_read](
                         const core::Outcome& outcome) { responder.respond(renewal_response(outcome, may_read)); });
-}
-
-void Writes::renew_with_body(const Exchange& exchange, model::Incarnation incarnation) {
-  auto done = [&responder = *exchange.responder, may_read = exchange.request.may_read,
-               own = read_own_place(exchange, settings_)](const core::Outcome& outcome) {
-    const auto problem = own ? replaced_elsewhere(outcome, *own) : std::nullopt;
-    responder.respond(problem ? problem_response(*problem) : renewal_response(outcome, may_read));
-  };
-  registry_.execute(exchange.request.caller, core::Renew{.key = exchange.key, .incarnation = incarnation},
-                    /*confirm=*/false, std::move(done));
 }
 
 void Writes::renew_many(const ExchangePtr& exchange) {
@@ -241,8 +231,7 @@ void Writes::renew_many(const ExchangePtr& exchange) {
 }
 
 void Writes::run(const ExchangePtr& exchange, core::Command command, WriteOptions options) {
-  const auto* const set = std::get_if<core::SetOverride>(&command);
-  const auto problem_of = set != nullptr && !set->owner.empty() ? owned_drain_problem : outcome_problem;
+  const auto problem_of = std::holds_alternative<core::SetOverride>(command) ? owned_drain_problem : outcome_problem;
   auto done = [this, exchange, options, problem_of](core::Outcome outcome) {
     if (const auto problem = problem_of(outcome)) return refuse(*exchange, *problem);
     exchange->respond(instance_response(exchange->request, 200, outcome, registry_.wall_ms(), options, {}));
@@ -295,51 +284,90 @@ void Writes::cancel(const ExchangePtr& exchange) {
   registry_.execute(exchange->request.caller, std::move(command), options.w == 2, std::move(done));
 }
 
+std::optional<core::SetOverride> Writes::read_drain(const Exchange& exchange, std::string default_owner) const {
+  std::string storage;
+  const auto text = body(exchange, storage);
+  if (!text) return std::nullopt;
+  auto read = muster::v1::read_drain(*text, settings_.reason_bytes_max, settings_.depth_max);
+  auto* drain = value_of(exchange, read);
+  if (drain == nullptr) return std::nullopt;
+  return drain_command(std::move(*drain), std::move(default_owner), *exchange.request.caller, access_);
+}
+
 void Writes::drain(const ExchangePtr& exchange) {
   WriteOptions options;
   if (const auto problem = read_write_options(exchange->target.query, /*with_incarnation=*/false, options))
     return refuse(*exchange, *problem);
-  std::string storage;
-  const auto text = body(*exchange, storage);
-  if (!text) return;
-  auto read = muster::v1::read_drain(*text, settings_.reason_bytes_max, settings_.depth_max);
-  auto* drain = value_of(*exchange, read);
-  if (drain == nullptr) return;
-  core::SetOverride command;
-  command.key = exchange->key;
-  command.reason = std::move(drain->reason);
-  command.by = std::move(drain->by);
-  command.owner = std::move(drain->owner);
-  const core::Caller& caller = *exchange->request.caller;
-  if (command.by.empty())
-    command.by = caller.name();
-  else if (!caller.identity.empty() || access_.is_known_author(command.by))
-    command.by = core::author_with_remark(caller.name(), command.by);  // a client must not hide behind another name
-  if (drain->ttl_s) command.ttl = std::chrono::seconds(*drain->ttl_s);
-  run(exchange, std::move(command), options);
+  auto command = read_drain(*exchange, core::default_owner(exchange->request.caller->name()));
+  if (!command) return;
+  command->key = exchange->key;
+  run(exchange, std::move(*command), options);
 }
 
 void Writes::undrain(const ExchangePtr& exchange) {
-  static constexpr std::array<std::string_view, 3> names{"owner", "reason", "w"};
-  core::ClearOverride command{.key = exchange->key, .of_all_owners = true};
+  core::ClearOverride command{.key = exchange->key};
   WriteOptions options;
-  for (const auto& [name, value] : exchange->target.query) {
-    std::optional<Problem> problem;
-    if (name == "w")
-      problem = read_write_options({{name, value}}, /*with_incarnation=*/false, options);
-    else if (name == "owner" && (!model::is_owner_name(value) || !command.owner.empty()))
-      problem = query_problem(name, std::string("owner must be given once, and ") + model::owner_rule);
-    else if (name == "owner")
-      command.owner = value;
-    else if (name != "reason")
-      problem = unknown_parameter(name, names);
-    else if (value.empty() || !command.reason.empty())
-      problem = query_problem(name, "reason must be given once, and not be empty. To end any drain, leave it out.");
-    else
-      command.reason = value;
+  const std::string own = core::default_owner(exchange->request.caller->name());
+  if (const auto problem = read_undrain(exchange->target.query, own, command, options))
+    return refuse(*exchange, *problem);
+  if (!command.is_owner_implied) return run(exchange, std::move(command), options);
+  auto done = [this, exchange, options](const core::Outcome& outcome) {
+    auto problem = outcome_problem(outcome);
+    if (outcome.result == core::Result::unchanged)
+      problem = problem_of_other_drains(registry_.core(), exchange->key, exchange->request.may_read);
     if (problem) return refuse(*exchange, *problem);
+    exchange->respond(instance_response(exchange->request, 200, outcome, registry_.wall_ms(), options, {}));
+  };
+  registry_.execute(exchange->request.caller, std::move(command), options.w == 2, std::move(done));
+}
+
+void Writes::drain_hosts(const ExchangePtr& exchange) {
+  if (!registry_.ready()) return refuse(*exchange, not_ready_problem());
+  HostSelection selection;
+  WriteOptions options;
+  std::vector<core::DrainedMachine> machines;
+  auto problem = HostSelection::read(exchange->target.query, selection);
+  if (!problem) problem = read_write_options(selection.others, /*with_incarnation=*/false, options);
+  if (!problem) problem = selection.machines_to_drain(registry_.core(), machines);
+  if (problem) return refuse(*exchange, *problem);
+  if (const auto command = read_drain(*exchange, core::default_owner_of_host(exchange->request.caller->identity)))
+    run_for_hosts(exchange, *command, std::move(machines), options);
+}
+
+void Writes::undrain_hosts(const ExchangePtr& exchange) {
+  if (!registry_.ready()) return refuse(*exchange, not_ready_problem());
+  HostSelection selection;
+  WriteOptions options;
+  core::ClearOverride command;
+  const std::string own = core::default_owner_of_host(exchange->request.caller->identity);
+  auto problem = HostSelection::read(exchange->target.query, selection);
+  if (!problem) problem = read_undrain(selection.others, own, command, options);
+  if (problem) return refuse(*exchange, *problem);
+  run_for_hosts(exchange, command, selection.drained_machines(registry_.core()), options);
+}
+
+template <class Command>
+void Writes::run_for_hosts(const ExchangePtr& exchange, Command command, std::vector<core::DrainedMachine> machines,
+                           WriteOptions options) {
+  CommandBatch batch;
+  for (const core::DrainedMachine& machine : machines) {
+    command.key = machine.key();
+    registry_.execute(exchange->request.caller, command, options.w == 2, batch.one_more());
   }
-  run(exchange, std::move(command), options);
+  batch.close([exchange, machines = std::move(machines)](const std::vector<core::Outcome>& outcomes) {
+    Response response;
+    response.content_type = json_type;
+    muster::v1::JsonWriter out(response.text);
+    out.open_object().key("hosts").open_array();
+    for (const auto& [machine, outcome] : std::views::zip(machines, outcomes)) {
+      if (const auto problem = owned_drain_problem(outcome)) return refuse(*exchange, *problem);
+      if (outcome.result != core::Result::ok) continue;
+      out.open_object().text("address", machine.address).text_or_null("host_name", machine.name).close_object();
+    }
+    out.close_array().close_object();
+    if (std::ranges::any_of(outcomes, &core::Outcome::not_stored)) add_warning(response, not_stored_warning);
+    exchange->respond(std::move(response));
+  });
 }
 
 void Writes::enable(const ExchangePtr& exchange) {

@@ -10,6 +10,7 @@
 #include "server/api/v1/exchange.hpp"
 #include "server/api/v1/native_api.hpp"
 #include "server/api/v1/parameters.hpp"
+#include "server/core/encoding/stored_requests.hpp"
 
 namespace muster::api::v1 {
 
@@ -28,6 +29,8 @@ class Writes {
   void cancel(const ExchangePtr& exchange);
   void drain(const ExchangePtr& exchange);
   void undrain(const ExchangePtr& exchange);
+  void drain_hosts(const ExchangePtr& exchange);
+  void undrain_hosts(const ExchangePtr& exchange);
   void enable(const ExchangePtr& exchange);
   void patch_metadata(const ExchangePtr& exchange);
   void undo_metadata(const ExchangePtr& exchange);
@@ -37,13 +40,17 @@ class Writes {
  private:
   /// The body, decompressed if necessary. If it is invalid, responds with the error and returns none.
   std::optional<std::string_view> body(const Exchange& exchange, std::string& storage) const;
-  /// A replaced process sends its registration with each heartbeat. See replaced_elsewhere.hpp.
-  void renew_with_body(const Exchange& exchange, model::Incarnation incarnation);
   /// Executes a registration if the preconditions of the request are true for its instance.
   void register_if_true(const ExchangePtr& exchange, core::Register command, bool wait_for_peer,
                         std::function<void(core::Outcome)> done);
   /// Executes a command, and responds with the new state of the instance.
   void run(const ExchangePtr& exchange, core::Command command, WriteOptions options);
+  /// If the body is invalid, responds with the error and returns none.
+  std::optional<core::SetOverride> read_drain(const Exchange& exchange, std::string default_owner) const;
+  /// Executes the command for each machine, and responds with those that it has changed.
+  template <class Command>
+  void run_for_hosts(const ExchangePtr& exchange, Command command, std::vector<core::DrainedMachine> machines,
+                     WriteOptions options);
 
   Registry& registry_;
   Access& access_;

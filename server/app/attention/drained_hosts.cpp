@@ -8,6 +8,8 @@
 #include "proto/model/service_name.hpp"
 #include "proto/model/sorting.hpp"
 #include "server/api/v1/instance_document.hpp"
+#include "server/core/encoding/drain_ledger.hpp"
+#include "server/core/encoding/stored_requests.hpp"
 #include "server/core/values/write_times.hpp"
 
 namespace muster::app {
@@ -48,17 +50,21 @@ class DrainsByHost {
     return ++drains_ < drains_read_max;
   }
 
+  void add_host(const core::EntryPtr& entry) {
+    if (const auto machine = core::DrainedMachine::of(entry->key())) entry_for(machine->address).of_host = entry;
+  }
+
   std::vector<DrainedHost> hosts;
 
  private:
   DrainedHost& entry_for(std::string_view address) {
     if (address.empty()) return hosts.emplace_back();
-    const auto [found, is_new] = positions_.try_emplace(address, hosts.size());
-    if (is_new) hosts.push_back({.address = address});
+    const auto [found, is_new] = positions_.try_emplace(std::string(address), hosts.size());
+    if (is_new) hosts.push_back({.address = found->first});
     return hosts[found->second];
   }
 
-  boost::unordered_flat_map<std::string_view, std::size_t> positions_;
+  boost::unordered_flat_map<std::string, std::size_t> positions_;
   std::size_t drains_ = 0;
 };
 
@@ -97,12 +103,27 @@ void write_drain_texts(v1::JsonWriter& out, std::string_view name, const std::ve
   out.close_array();
 }
 
+/// Writes until when new instances are drained, and the first of those that were.
+void write_new_instances(v1::JsonWriter& out, const DrainedHost& host) {
+  constexpr std::size_t named_max = 5;
+  if (!host.of_host) return;
+  out.key("new_instances").open_object().time("until", host.of_host->record.override_->until_ms);
+  out.key("drained").open_array();
+  std::size_t count = 0;
+  for (const DrainedInstance& one : host.drains)
+    if (core::has_drain_from_host(one.entry->record) && ++count <= named_max)
+      out.open_object().text("service", *one.entry->service).text("id", one.entry->id).close_object();
+  out.close_array().count("total", count).close_object();
+}
+
 void write_drained_host(v1::JsonWriter& out, const DrainedHost& host, core::WallMs now_ms) {
   std::string_view host_name;
   std::size_t endless = 0;
   core::WallMs since_ms = 0, until_ms = 0;
   std::vector<std::string> by, reasons;
-  for (const DrainedInstance& one : host.drains) {
+  const std::vector<DrainedInstance> only_host{{host.of_host, nullptr}};
+  const std::vector<DrainedInstance>& drains = host.drains.empty() ? only_host : host.drains;
+  for (const DrainedInstance& one : drains) {
     if (host_name.empty()) host_name = model::unpacked(payload_of(one)).host_name;
     if (host_name == host.address) host_name = {};
     const muster::v1::OverrideOut drain = api::v1::override_out(one.entry->record);
@@ -118,7 +139,8 @@ void write_drained_host(v1::JsonWriter& out, const DrainedHost& host, core::Wall
   out.boolean("forgotten", host.is_forgotten(now_ms));
   write_drain_texts(out, "by", by);
   write_drain_texts(out, "reasons", reasons);
-  const core::Entry& example = *host.drains.front().entry;
+  write_new_instances(out, host);
+  const core::Entry& example = *drains.front().entry;
   out.key("example").open_object().text("service", *example.service).text("id", example.id);
   muster::v1::write_override(out, api::v1::override_out(example.record));
   out.close_object().close_object();
@@ -127,8 +149,9 @@ void write_drained_host(v1::JsonWriter& out, const DrainedHost& host, core::Wall
 }  // namespace
 
 std::string DrainedHost::name() const {
+  if (!address.empty()) return address;
   const core::Entry& first = *drains.front().entry;
-  return address.empty() ? model::name_with_slashes(*first.service) + " " + first.id : std::string(address);
+  return model::name_with_slashes(*first.service) + " " + first.id;
 }
 
 std::vector<DrainedHost> drained_hosts(const core::Node& node, const api::ServiceFilter& readable,
@@ -136,6 +159,8 @@ std::vector<DrainedHost> drained_hosts(const core::Node& node, const api::Servic
   DrainsByHost drains;
   add_registered_drains(node, readable, drains);
   add_absent_drains(node, readable, drains);
+  if (readable.shows_all())
+    for (const core::EntryPtr& entry : node.host_drains()) drains.add_host(entry);
   const auto urgency = [now_ms](const DrainedHost& host) {
     return std::tuple(host.is_forgotten(now_ms), host.registered, host.drains.size());
   };

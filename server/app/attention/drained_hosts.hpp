@@ -24,10 +24,11 @@ struct DrainedInstance {
 /// The drains at one address. An instance whose address is not known has an entry of its own. There can be thousands
 /// of hosts for each scrape, so this holds only what orders them; write_drains() reads the rest for the few it shows.
 struct DrainedHost {
-  std::string_view address;  ///< points into the registration of the first drain
-  std::vector<DrainedInstance> drains = {};
-  std::size_t registered = 0;         ///< the other instances have left, and are drained if they return
-  core::WallMs endless_since_ms = 0;  ///< of the registered instances; 0 if all their drains end
+  std::string address;
+  std::vector<DrainedInstance> drains = {};  ///< empty only if there is `of_host`
+  core::EntryPtr of_host = {};               ///< has the drain that also covers new instances; may be null
+  std::size_t registered = 0;                ///< the other instances have left, and are drained if they return
+  core::WallMs endless_since_ms = 0;         ///< of the registered instances; 0 if all their drains end
 
   bool is_forgotten(core::WallMs now_ms) const {
     return endless_since_ms != 0 && now_ms - endless_since_ms > drain_patience.count();

@@ -3,6 +3,7 @@
 #include "config/printable.hpp"
 #include "proto/model/payload.hpp"
 #include "proto/v1/json_writer.hpp"
+#include "server/core/encoding/stored_requests.hpp"
 #include "server/core/values/probe.hpp"
 
 namespace muster::app {
@@ -28,6 +29,13 @@ struct CommandFields {
   v1::JsonWriter& action(std::string_view name, const core::Key& key) const {
     return out.text("action", name).text("service", key.service).text("id", key.id);
   }
+  /// The same for a drain, which may be that of a host.
+  v1::JsonWriter& drain_action(const std::string& name, const core::Key& key) const {
+    const auto machine = core::DrainedMachine::of(key);
+    if (!machine) return action(name, key);
+    out.text("action", name + "_host").text("host", machine->address);
+    return out.text_or_null("host_name", config::without_passwords(machine->name));
+  }
   void operator()(const core::Register& command) const {
     action("register", command.key).text("status", model::to_string(command.reported));
     if (const auto target = core::target_of(*command.payload)) out.text("endpoint", target->text());
@@ -40,13 +48,13 @@ struct CommandFields {
     action("set_status", command.key).text("status", model::to_string(command.status));
   }
   void operator()(const core::SetOverride& command) const {
-    action(command.kind == core::OverrideKind::drain ? "drain" : "override", command.key)
+    drain_action(command.kind == core::OverrideKind::drain ? "drain" : "override", command.key)
         .text("status", model::to_string(command.value))
         .text_or_null("reason", config::without_passwords(command.reason));
     if (!command.owner.empty()) out.text("owner", config::without_passwords(command.owner));
   }
   void operator()(const core::ClearOverride& command) const {
-    action(command.kind == core::OverrideKind::drain ? "undrain" : "clear_override", command.key);
+    drain_action(command.kind == core::OverrideKind::drain ? "undrain" : "clear_override", command.key);
     if (!command.owner.empty()) out.text("owner", config::without_passwords(command.owner));
   }
   void operator()(const core::PatchMetadata& command) const {

@@ -74,7 +74,7 @@
  *   version: string | null, previous_version: string | null, current_version: string | null}} Flapping
  * @typedef {{address: string | null, host_name: string | null, instances: number, absent: number, endless: number,
  *   since: string, until: string | null, forgotten: boolean, by: string[], reasons: string[],
- *   example: Key & Override}} DrainedHost
+ *   new_instances?: {until: string, drained: Key[], total: number}, example: Key & Override}} DrainedHost
  * @typedef {{alerts: Alert[], notes: Note[], flapping: Flapping[], flapping_total: number, drains: DrainedHost[],
  *   drains_total: number, warnings: string[], started_empty: boolean}} Alerts
  * @typedef {{content: string, peers: {node: string, registry: string,
@@ -83,6 +83,6 @@
  *   port: number, warnings: string[],
  *   config: Record<string, {value: unknown, source: string, reloadable: boolean}>}} OwnNode
  * @typedef {{access_control: boolean, identity: string | null, authenticated_by: string | null,
- *   roles: string[]}} Whoami
+ *   roles: string[], drain_owner: string, host_drain_owner: string}} Whoami
  */
 export {};

@@ -19,22 +19,24 @@ export const drainsOn = ({ instances, absent }) => instances + absent;
 
 /** "17 instances, drained by alice 11 min ago, no end: “kernel update”." @param {DrainedHost} host */
 function hostSentence(host) {
-  const { absent, by, endless, reasons, until } = host;
+  const { absent, by, endless, reasons, until, new_instances: later } = host;
   const all = drainsOn(host);
   return [count(all, 'instance'), absent > 0 && `, ${absent < all ? `${number(absent)} ` : ''}not registered now`,
     ', drained ', by.length > 0 && ['by ', h('b', null, by.join(', ')), ' '], ago(host.since), ', ',
     until ? ['ends at ', moment(until)] : h('b', null, endless < all ? `no end for ${number(endless)}` : 'no end'),
-    reasons.map((reason, index) => [index > 0 ? ', ' : ': ', quoted(reason)]), '.'];
+    reasons.map((reason, index) => [index > 0 ? ', ' : ': ', quoted(reason)]), '.',
+    later && later.total > 0 && ` New since then: ${later.drained.map(instanceText).join(', ')}${
+      later.total > later.drained.length ? ', …' : '.'}`];
 }
 
 /** @param {DrainedHost} host @returns {Item} */
 export function drainItem(host) {
   const { address, host_name: name, example, forgotten } = host;
-  if (host.instances === 0 && host.absent === 1) return orphanItem(example);
+  if (host.instances === 0 && host.absent === 1 && !host.new_instances) return orphanItem(example);
   /** @type {Pick<Item, 'tone' | 'icon'>} */
   const look = { tone: forgotten ? 'warn' : 'paused', icon: 'paused' };
   const state = forgotten ? ' is still drained' : ' is drained';
-  if (!address || drainsOn(host) === 1) {
+  if (!address || (drainsOn(host) === 1 && !host.new_instances)) {
     return { ...look, key: `drain ${keyOf(example)}`, text: overrideSentence(example, host.since),
       title: [link(instanceHref(example), instanceText(example)), state],
       aside: drainButton({ ...example, override: example }, { class: 'small' }) };

@@ -97,11 +97,11 @@ export const quoted = (text) => h('q', null, text);
 
 /** @param {Override} override @param {string | null} since @returns {any[]} */
 export function overrideSentence({ value, by, forwarded, reason, until, owner, drains }, since) {
-  if (drains) return drains.map((one) => [overrideSentence(one, null), ' ']);
+  if (drains) return drains.map((one) => [overrideSentence(one, drains.length === 1 ? since : null), ' ']);
   return [
     value === 'OUT_OF_SERVICE' ? 'Drained' : `Set to ${value}`,
     by && [forwarded ? ' ' : ' by ', h('b', null, by)],
-    owner && ` (owner: ${owner})`,
+    owner && owner !== by && ` (owner: ${owner})`,
     since && [' at ', moment(since)], reason ? [': ', quoted(reason), '. '] : ', without a reason. ',
     until ? ['Ends at ', moment(until), '.'] : 'It has no end.',
   ];

@@ -10,6 +10,7 @@
 #include "proto/model/limits.hpp"
 #include "proto/model/utf8.hpp"
 #include "server/core/encoding/author.hpp"
+#include "server/core/encoding/default_owners.hpp"
 #include "server/core/encoding/extensions.hpp"
 #include "server/core/encoding/override_texts.hpp"
 
@@ -95,8 +96,16 @@ std::string author_of_override(const Record& record) {
   if (DrainLedger::version_in(record) < record.override_->version) return {};
   const OverridesByOwner writes = DrainLedger::of(record).writes;
   const auto last = std::ranges::max_element(writes, {}, [](const auto& item) { return item.second.version; });
-  if (last == writes.end() || last->second.ends) return {};
-  return last->first.empty() ? last->second.by : author_with_remark(last->second.by, "owner " + last->first);
+  if (last == writes.end()) return {};
+  const auto& [owner, write] = *last;
+  if (write.ends && (owner.empty() || !is_drain_from_host(write))) return {};
+  if (owner.empty() || is_default_owner(owner, name_of_author(write.by))) return write.by;
+  return author_with_remark(write.by, "owner " + owner);
+}
+
+bool has_drain_from_host(const Record& record) {
+  const auto is_from_host = [](const auto& item) { return !item.first.empty() && is_drain_from_host(item.second); };
+  return has_owned_drains(record) && std::ranges::any_of(overrides_by_owner(record), is_from_host);
 }
 
 Record only_overrides(const Record& record) {

@@ -24,6 +24,11 @@ model::ShownOverride unowned_override(const Record& record);
 /// The caller and the owner of the write that the override results from. Empty if no caller has asked for it.
 /// Precondition: there is an override.
 std::string author_of_override(const Record& record);
+/// Whether the drain of an owner is a copy of its host's. Its member `ends` has the version of that one.
+inline bool is_drain_from_host(const Override& owned) {
+  return owned.value && owned.ends;
+}
+bool has_drain_from_host(const Record& record);
 /// Returns a record with only the overrides that are set.
 Record only_overrides(const Record& record);
 

@@ -8,6 +8,23 @@
 #include "server/core/encoding/extensions.hpp"
 
 namespace muster::core {
+namespace {
+
+constexpr std::string_view machine_id_prefix = "drain@";
+
+}  // namespace
+
+Key DrainedMachine::key() const {
+  return {requests_service, std::string(machine_id_prefix) + address + "@" + name};
+}
+
+std::optional<DrainedMachine> DrainedMachine::of(const Key& key) {
+  if (key.service != requests_service || !key.id.starts_with(machine_id_prefix)) return std::nullopt;
+  const std::string rest = key.id.substr(machine_id_prefix.size());
+  const std::size_t border = rest.find('@');
+  if (border == std::string::npos) return std::nullopt;
+  return DrainedMachine{rest.substr(0, border), rest.substr(border + 1)};
+}
 
 Key HostRequest::for_service(const std::string& service) const {
   const char* const kind = begins ? "host-maintenance-begin-" : "host-maintenance-end-";

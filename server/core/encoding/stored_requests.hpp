@@ -31,6 +31,17 @@ inline Key holder_of_maintenance(const std::string& host) {
   return {requests_service, "maintenance@" + host};
 }
 
+/// A machine whose drain also covers the instances that register there later: see records/host_drains.hpp. The drain
+/// is that of an absent instance.
+struct DrainedMachine {
+  std::string address;    ///< as model::to_string() writes it
+  std::string name = {};  ///< in lower case; empty if it is not known
+
+  Key key() const;
+  /// Returns none for the key of anything else.
+  static std::optional<DrainedMachine> of(const Key& key);
+};
+
 Key end_of_instance_maintenance(const Key& instance);
 
 /// An instance or a check is removed by its id alone, without the name of its service.

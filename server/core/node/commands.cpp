@@ -14,6 +14,8 @@
 #include "server/core/base/rules.hpp"
 #include "server/core/encoding/author.hpp"
 #include "server/core/encoding/dated_writes.hpp"
+#include "server/core/encoding/default_owners.hpp"
+#include "server/core/encoding/stored_requests.hpp"
 #include "server/core/merge/check_parts.hpp"
 #include "server/core/merge/patches.hpp"
 #include "server/core/values/copies.hpp"
@@ -57,10 +59,33 @@ MetadataOverrides counted_overrides(const Record& record, const MetadataOverride
 /// What is kept of a reason, or of the note of a check, however short the memory is.
 constexpr std::size_t short_text_bytes_max = 128;
 
-/// An instance can always be taken out of service, since one short drain adds little to it.
+/// An instance can always be taken out of service, since one short drain adds little to it. It remembers ended drains
+/// too, so a series of made-up owners does not count.
 bool is_small_drain(const SetOverride& command, const Record& record) {
   if (command.reason.size() + command.by.size() > short_text_bytes_max) return false;
-  return command.owner.empty() || !has_drain_ledger(record) || overrides_by_owner(record).contains(command.owner);
+  if (command.owner.empty() || !has_drain_ledger(record)) return true;
+  if (has_owned_drains(record)) return overrides_by_owner(record).contains(command.owner);
+  return is_default_owner(command.owner, name_of_author(command.by));
+}
+
+/// Nothing tells whose a drain is that an anonymous caller has set from another address, or that 0.7.0 has stored
+/// without an owner. An override to UP is no drain, so any caller may end it. But a status or a maintenance that keeps
+/// calls away belongs to the API that has set it.
+bool may_be_callers_drain(const std::string& owner, const Override& set) {
+  if (!owner.empty()) return is_anonymous_owner(owner);
+  return set.value == Status::up || (!set.ends_with_cancel && purpose_of(set) == Purpose::other);
+}
+
+/// Returns the owners of such drains, unless `caller` has a drain of its own. Those that were already there when it
+/// last drained or undrained the instance belong to another procedure.
+std::vector<std::string> owners_that_may_be(const std::string& caller, const Record& record) {
+  const OverridesByOwner all = overrides_by_owner(record);
+  if (all.contains(caller)) return {};
+  const Version last_own = DrainLedger::of(record).writes[caller].version;
+  std::vector<std::string> out;
+  for (const auto& [owner, set] : all)
+    if (may_be_callers_drain(owner, set) && first_set(set) > last_own) out.push_back(owner);
+  return out;
 }
 
 Version version_of_override(const Slot* slot) {
@@ -103,17 +128,13 @@ bool would_reach_stand_in(const Slot& slot, std::optional<Incarnation> incarnati
   return incarnation && stands_in_for(slot.entry->record, *incarnation);
 }
 
-/// Answers a refused heartbeat, and invites its process to return if it may. If a later process has the id or has left,
-/// the outcome has its entry, so that an API can tell where it runs. `slot` may be null.
+/// Answers a refused heartbeat, and invites its process to return if it may. `slot` may be null.
 Outcome refused_renewal(Result result, Slot* slot, Incarnation incarnation) {
   Outcome out = with_replacement({.result = result}, slot, incarnation);
   if (is_free(out.replacement)) {
     out.next_incarnation = incarnation_for_return(slot->entry->record, incarnation);
     slot->claims.note_offer(out.next_incarnation);
   }
-  if (out.replacement != Replacement::registered && out.replacement != Replacement::left) return out;
-  if (const auto& latest = slot->entry->record.registration; latest && latest->incarnation > incarnation)
-    out.state.entry = slot->entry;
   return out;
 }
 
@@ -394,6 +415,25 @@ Outcome Commands::execute(const UndoMetadata& command) {
 }
 
 Outcome Commands::execute(const SetOverride& command) {
+  const auto machine = DrainedMachine::of(command.key);
+  return machine ? drain_host(command, machine->address) : set_override(command);
+}
+
+Outcome Commands::drain_host(SetOverride command, const std::string& address) {
+  if (!overrides_.of_hosts().contains(command.key)) {
+    if (overrides_.of_hosts().size() >= settings_.limits.orphaned_overrides)
+      return {.result = Result::limit_reached, .limit = "limits.orphaned_overrides"};
+    if (!budget_.has_room_for_orphans()) return budget_.refuse();
+    lifecycle_.cancel_by_time(records_.slot(command.key), {command.key});  // only a tombstone can carry the drain
+  }
+  command.even_if_absent = true;
+  command.ttl = command.ttl.value_or(HostDrains::default_length);
+  Outcome out = set_override(command);
+  host_drains_.follow(address);
+  return out;
+}
+
+Outcome Commands::set_override(const SetOverride& command) {
   // An override to UP would keep a copy UP after its original has stopped. So it only ends other overrides.
   if (command.value == Status::up && is_id_of_copy(command.key.id))
     return execute(ClearOverride{.key = command.key, .dirty_ms = command.dirty_ms, .kind = command.kind});
@@ -427,9 +467,16 @@ std::optional<Outcome> Commands::refusal_of_owner(const Slot& slot, const std::s
 }
 
 Outcome Commands::execute(const ClearOverride& command) {
+  Outcome out = clear_override(command);
+  if (const auto machine = DrainedMachine::of(command.key)) host_drains_.follow(machine->address);
+  return out;
+}
+
+Outcome Commands::clear_override(const ClearOverride& command) {
   Slot* slot = records_.find(command.key);
   if (!slot || (!slot->live && (!override_value(slot->entry->record) || command.kind == OverrideKind::status)))
     return gone_or_unknown(slot);
+  if (command.is_owner_implied) return end_drains_of_caller(*slot, command);
   if (!command.owner.empty()) return end_drain_of_owner(*slot, command);
   const Record& record = slot->entry->record;
   const auto has_reason = [&](const auto& item) { return reason_as_written(item.second.reason) == command.reason; };
@@ -441,6 +488,16 @@ Outcome Commands::execute(const ClearOverride& command) {
   if (command.of_all_owners && has_owned_drains(record) && has_status_override(record))
     overrides_.write(*slot, [](Draft& draft) { draft.end_owned_drains_before(draft.next_version()); });
   return remove_override(*slot, command);
+}
+
+Outcome Commands::end_drains_of_caller(Slot& slot, const ClearOverride& command) {
+  const std::vector<std::string> owners = owners_that_may_be(command.owner, slot.entry->record);
+  if (owners.empty()) return end_drain_of_owner(slot, command);
+  for (const std::string& owner : owners) {
+    const ClearOverride of_owner{.key = command.key, .owner = owner};
+    owner.empty() ? remove_override(slot, of_owner) : end_drain_of_owner(slot, of_owner);
+  }
+  return answer(Result::ok, slot);
 }
 
 /// It is written even if the owner has no drain here, since another node may have one.

@@ -35,7 +35,7 @@ class Commands {
            Leases& leases, Overrides& overrides, const Startup& startup, CrashDetector& crashes, Checks& checks,
            Successors& successors, const Liveness& liveness, ClusterPreservation& cluster_preservation,
            Lifecycle& lifecycle, StatusWrites& status_writes, Registrations& registrations, const NodeNames& names,
-           MemoryBudget& budget)
+           MemoryBudget& budget, HostDrains& host_drains)
       : settings_(settings),
         time_(time),
         membership_(membership),
@@ -52,7 +52,8 @@ class Commands {
         status_writes_(status_writes),
         registrations_(registrations),
         names_(names),
-        budget_(budget) {}
+        budget_(budget),
+        host_drains_(host_drains) {}
 
   /// `caller` may be null.
   Outcome run(const Command& command, const Caller* caller);
@@ -82,7 +83,11 @@ class Commands {
   Outcome execute(const ReadInstance& command);
   Outcome execute(const ReleasePreservation& command);
   Outcome cancel_unknown(const Cancel& command, Slot* slot);
+  Outcome drain_host(SetOverride command, const std::string& address);
+  Outcome set_override(const SetOverride& command);
+  Outcome clear_override(const ClearOverride& command);
   std::optional<Outcome> refusal_of_owner(const Slot& slot, const std::string& owner) const;
+  Outcome end_drains_of_caller(Slot& slot, const ClearOverride& command);
   Outcome end_drain_of_owner(Slot& slot, const ClearOverride& command);
   Outcome end_drains_by_reason(Slot& slot, const std::string& reason);
   Outcome remove_override(Slot& slot, const ClearOverride& command);
@@ -105,6 +110,7 @@ class Commands {
   Registrations& registrations_;
   const NodeNames& names_;
   MemoryBudget& budget_;
+  HostDrains& host_drains_;
   const Caller* caller_ = nullptr;  ///< of the command that is being executed
   CommandCounts counts_;
 };

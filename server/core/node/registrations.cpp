@@ -8,6 +8,7 @@
 #include "server/core/base/guesses.hpp"
 #include "server/core/base/rules.hpp"
 #include "server/core/encoding/dated_writes.hpp"
+#include "server/core/health/successor_rules.hpp"
 #include "server/core/leases/lease_terms.hpp"
 #include "server/core/merge/check_parts.hpp"
 #include "server/core/merge/new_registration.hpp"
@@ -143,6 +144,7 @@ void Registrations::add_facts_for_succession(const Register& command, Record& re
   if (is_checked(record) && is_own != has_own_address(record)) set_own_address(record, is_own, version);
   if (slot.live && (slot.lease_has_failed || (is_checked(before) && has_own_address(before))))
     set_heard(record, time_.wall_ms(), version);
+  if (is_own && is_checked(record)) note_when_service_appeared(record, slot);
   // An eviction was not the owner's word, so a registration after it can be a repeated one.
   if (!before.registration || is_deregistered(before) || !(is_own || has_own_address(record))) return;
   const Endpoints endpoints = endpoints_of(record);
@@ -150,6 +152,14 @@ void Registrations::add_facts_for_succession(const Register& command, Record& re
     set_appeared(record, time_.wall_ms(), version);
   else if (records_.catalog().ports().has_others(endpoints, slot))
     set_appeared(record, endpoints == endpoints_of(before) ? appeared_ms(before) : time_.wall_ms(), version);
+}
+
+void Registrations::note_when_service_appeared(Record& record, const Slot& slot) const {
+  const Endpoints endpoints = endpoints_of(record);
+  if (endpoints.empty() || (slot.live && endpoints == endpoints_of(slot.entry->record))) return;
+  const Version& version = record.registration->version;
+  const auto earlier_ms = service_appeared_ms(records_.catalog().ports(), tombstones_, slot, endpoints);
+  field::service_appeared.set(record, version, earlier_ms.value_or(time_of_own_write(version, time_.wall_ms())));
 }
 
 /// Whether another instance may have had the port of this lease since its last heartbeat. A node that has restarted or
@@ -367,6 +377,7 @@ Outcome Registrations::accept(const Register& command, Slot& slot, const model::
     settle_status_override(draft, before, command, records_.by());
     adapt_patches(draft, before, command);
     begin_new_life(draft, before, command);
+    host_drains_.apply_to(draft, *slot.entry);
     if (is_gateway(caller) || slot.via_gateway)
       set_gateway(draft, is_gateway(caller) ? caller->gateway : "", draft.registration->version);
   });

@@ -14,6 +14,7 @@
 #include "server/core/node/outcome.hpp"
 #include "server/core/node/spare_room.hpp"
 #include "server/core/node/status_writes.hpp"
+#include "server/core/records/host_drains.hpp"
 #include "server/core/records/overrides.hpp"
 #include "server/core/records/records.hpp"
 
@@ -25,7 +26,8 @@ class Registrations {
   /// The references must outlive this object.
   Registrations(const Settings& settings, const RunningTime& time, const Membership& membership, Records& records,
                 Leases& leases, Overrides& overrides, CrashDetector& crashes, Checks& checks, Lifecycle& lifecycle,
-                StatusWrites& status_writes, MemoryBudget& budget, const SpareRoom& spare_room)
+                StatusWrites& status_writes, MemoryBudget& budget, const SpareRoom& spare_room,
+                const Tombstones& tombstones, const HostDrains& host_drains)
       : settings_(settings),
         time_(time),
         membership_(membership),
@@ -37,7 +39,9 @@ class Registrations {
         lifecycle_(lifecycle),
         status_writes_(status_writes),
         budget_(budget),
-        spare_room_(spare_room) {}
+        spare_room_(spare_room),
+        tombstones_(tombstones),
+        host_drains_(host_drains) {}
 
   Outcome execute(const Register& command, const Caller* caller);
   /// Whether it repeats a checked instance only to set its override and its status at once. `slot` may be null.
@@ -58,6 +62,7 @@ class Registrations {
   bool only_renews(const Register& command, const Slot& slot, const model::LeaseTerms& terms) const;
   void repeat_checked(const Register& command, Slot& slot, const Caller* caller);
   void add_facts_for_succession(const Register& command, Record& record, const Slot& slot, const Caller* caller) const;
+  void note_when_service_appeared(Record& record, const Slot& slot) const;
   bool returns_to_port(const Register& command, const Slot& slot, const Endpoints& endpoints) const;
   Outcome set_status_and_override(const Register& command, Slot& slot);
   Outcome edit_checks(const Register& command, Slot* slot);
@@ -79,6 +84,8 @@ class Registrations {
   StatusWrites& status_writes_;
   MemoryBudget& budget_;
   const SpareRoom& spare_room_;
+  const Tombstones& tombstones_;
+  const HostDrains& host_drains_;
   std::uint64_t accepted_ = 0;
 };
 

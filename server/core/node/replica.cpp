@@ -152,8 +152,9 @@ StateCut Replica::ordered_cut() {
   for (const SegmentPtr& segment : view->segments)
     for (const EntryPtr& entry : segment->entries) live.add(entry);
   tombstones_.for_each_by_age([&](const Slot& slot) { dead.add(slot.entry); });
-  for (const auto& [key, slot] : overrides_.orphaned())
-    if (!tombstones_.has(*slot)) dead.add(slot->entry);
+  for (const auto* absent : {&overrides_.orphaned(), &overrides_.of_hosts()})
+    for (const auto& [key, slot] : *absent)
+      if (!tombstones_.has(*slot)) dead.add(slot->entry);
   return {live.share(), dead.share()};
 }
 

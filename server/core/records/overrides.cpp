@@ -4,6 +4,7 @@
 #include <cstdlib>
 
 #include "server/core/base/rules.hpp"
+#include "server/core/encoding/stored_requests.hpp"
 
 namespace muster::core {
 namespace {
@@ -58,7 +59,7 @@ void Overrides::update(Slot& slot) {
     const auto found = ends_.find(&slot);
     if (found == ends_.end()) return;
     set_due(slot, found->second, none);
-    orphaned_revision_ += orphaned_.erase(slot.key());
+    list_as_absent(slot, false);
     ends_.erase(found);
     return;
   }
@@ -67,13 +68,19 @@ void Overrides::update(Slot& slot) {
   std::erase_if(end.terms, [&](const auto& item) { return !all.contains(item.first); });
   for (const auto& [owner, override_] : all)
     if (Term& term = end.terms[owner]; term.version != override_.version) term = {override_.version, until(override_)};
-  if (slot.live) {
-    orphaned_revision_ += orphaned_.erase(slot.key());
-  } else {
-    orphaned_[slot.key()] = &slot;
-    ++orphaned_revision_;
-  }
+  list_as_absent(slot, !slot.live);
   set_due(slot, end, until(slot, end));
+}
+
+void Overrides::list_as_absent(Slot& slot, bool is_absent) {
+  const Key key = slot.key();
+  const bool is_host = DrainedMachine::of(key).has_value();
+  std::map<Key, Slot*>& slots = is_host ? of_hosts_ : orphaned_;
+  if (is_absent)
+    slots[key] = &slot;
+  else if (slots.erase(key) == 0)
+    return;
+  ++(is_host ? hosts_revision_ : orphaned_revision_);
 }
 
 /// Returns the end that the operator set, in awake time.
@@ -87,7 +94,8 @@ Monotonic Overrides::until(const Override& override_) const {
 /// Returns the time at which the override of the slot ends.
 Monotonic Overrides::until(const Slot& slot, const End& end) const {
   const Monotonic first = end.first().second.until;
-  return slot.live ? first : std::min<Monotonic>(first, time_.awake_at(slot.ended()) + orphaned_memory);
+  if (slot.live || (first != none && of_hosts_.contains(slot.key()))) return first;
+  return std::min<Monotonic>(first, time_.awake_at(slot.ended()) + orphaned_memory);
 }
 
 std::vector<Slot*> Overrides::with_end() const {
@@ -120,6 +128,7 @@ void Overrides::correct_end(Slot& slot, const std::string& owner, const Override
   const WallMs left_ms = (ends_.at(&slot).terms.at(owner).until - time_.awake()).count() / 1000;
   const WallMs until_ms = time_.wall_ms() + left_ms;
   if (!is_own(before) || before.ends_with_cancel || left_ms <= 0) return;
+  if (!owner.empty() && is_drain_from_host(before)) return;  // it follows the drain of its host
   if (std::abs(until_ms - before.until_ms) <= TrustedClock::step_max_ms) return;
   Override corrected = before;
   corrected.until_ms = until_ms;

@@ -47,6 +47,11 @@ class Overrides {
 
   const std::map<Key, Slot*>& orphaned() const { return orphaned_; }
   std::uint64_t orphaned_revision() const { return orphaned_revision_; }
+  /// The drains of hosts, by DrainedMachine::key(). They have no instance either, but do not count as orphaned.
+  const std::map<Key, Slot*>& of_hosts() const { return of_hosts_; }
+  std::uint64_t hosts_revision() const { return hosts_revision_; }
+  /// The slots with an override that has an end.
+  std::vector<Slot*> with_end() const;
 
  private:
   static constexpr Monotonic none = Monotonic::max();
@@ -64,7 +69,7 @@ class Overrides {
   Monotonic until(const Override& override_) const;
   Monotonic until(const Slot& slot, const End& end) const;
   bool is_own(const Override& override_) const { return override_.version.origin == records_.self(); }
-  std::vector<Slot*> with_end() const;
+  void list_as_absent(Slot& slot, bool is_absent);
   void correct_end(Slot& slot, const std::string& owner, const Override& before);
   void set_due(Slot& slot, End& end, Monotonic due);
 
@@ -73,8 +78,8 @@ class Overrides {
   Records& records_;
   boost::unordered_flat_map<const Slot*, End> ends_;  ///< the ends of all overrides that are set
   std::map<std::pair<Monotonic, Key>, Slot*> dues_;
-  std::map<Key, Slot*> orphaned_;
-  std::uint64_t orphaned_revision_ = 0;
+  std::map<Key, Slot*> orphaned_, of_hosts_;
+  std::uint64_t orphaned_revision_ = 0, hosts_revision_ = 0;
   std::uint64_t corrections_ = 0;  ///< those of the clock that have been followed
   Monotonic correct_at_ = none;    ///< when to correct the ends of own drains
 };

@@ -6,6 +6,7 @@
 #include "server/core/base/rules.hpp"
 #include "server/core/catalog/reserves.hpp"
 #include "server/core/encoding/dated_writes.hpp"
+#include "server/core/encoding/stored_requests.hpp"
 #include "server/core/values/failure_facts.hpp"
 #include "server/core/values/write_times.hpp"
 
@@ -233,6 +234,7 @@ void Records::report_drain_of_absent(const Slot& slot, const Record& before) {
   const Record& record = slot.entry->record;
   if (!reports_unseen_ || !record.override_ || same_override(before, record)) return;
   if (record.tombstone && record.override_->version <= record.tombstone->version()) return;  // it was not absent then
+  if (DrainedMachine::of(slot.key())) return;
   Change& change = report(slot, cause_of_override(before, record), by_);
   change.circumstance = Circumstance::absent;
   change.old_status.reset();

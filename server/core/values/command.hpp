@@ -175,6 +175,9 @@ struct ClearOverride {
   std::string reason = {};
   std::string owner = {};      ///< if not empty: ends only the drain of this owner
   bool of_all_owners = false;  ///< also ends the drains that have an owner; `reason` alone implies it
+  /// `owner` is the caller's default_owner(). If that has no drain here, the command ends those that may be the
+  /// caller's all the same: see may_be_callers_drain().
+  bool is_owner_implied = false;
 };
 
 /// Sets metadata keys, or removes those without a value.

@@ -141,8 +141,9 @@ void Forwarder::on_changes(const std::vector<core::Change>& changes) {
       if (state.entry && is_kept_here(state)) tell_(change.entry->key(), {.registration = true});
     }
     if (change.node != self_.node || change.boot != self_.boot || change.past) continue;
+    const bool follows_host = change.cause == core::Cause::drained && core::has_drain_from_host(change.entry->record);
     const News news{.registration = change.cause == core::Cause::reachable_again,
-                    .override_ = change.cause == core::Cause::undrained && change.by.empty(),
+                    .override_ = follows_host || (change.cause == core::Cause::undrained && change.by.empty()),
                     .end = change.cause == core::Cause::unreachable};
     if (news.any()) tell_(change.entry->key(), news);
     if (news.override_) tell_override_of_namesakes(change.entry->key());

@@ -93,6 +93,7 @@ WRITES = [
     'main 2 POST /v1/renew {"instances":[{"service":"$service","id":"n$n"}]}',
     together(f"main 2 DELETE {NATIVE}", REGISTER_NATIVE),
     together(f"main 2 PUT {NATIVE}/drain", f"main 2 PUT {NATIVE}/enable", f"main 2 DELETE {NATIVE}/drain"),
+    together("main 2 PUT /v1/hosts/drain?address=127.2.0.4", "main 2 DELETE /v1/hosts/drain?address=127.2.0.4"),
     together(f'main 2 PATCH {NATIVE}/metadata {{"a":"1"}}', f"main 2 DELETE {NATIVE}/metadata"),
     "main 4 DELETE /v1/self-preservation/all", "main 4 DELETE /v1/self-preservation/service/$service",
     "main 4 PUT /v1/retired/services/$service", "main 4 PUT /v1/retired/nodes/unknown", "main 2 DELETE /v1/data-wait",

@@ -162,6 +162,11 @@ WRITES: dict[str, Writes] = {
         known_instances("main", at.number // 4),
         at.request({"reason": TEXT, "owner": at.new[:60]}, id=f"i{at.number // 4}")],
     f"DELETE {ONE}/drain": lambda at: [at.request(query={name: at.new[:60]}) for name in ("owner", "reason")],
+    "PUT /v1/hosts/drain": lambda at: [
+        at.request({"reason": TEXT}, {"address": f"10.9.{at.number // 256}.{at.number % 256}", "host": at.new})],
+    "DELETE /v1/hosts/drain": lambda at: [
+        at._replace(method="PUT").request({"reason": TEXT}, {"address": "10.9.0.1", "host": at.new}),
+        at.request(query={"host": at.new})],
     f"PUT {ONE}/enable": lambda at: [at.request()],
     "POST /v1/renew": lambda at: [at.request({"instances": [{"service": at.new, "id": at.new}]})],
     "PUT /v1/retired/services/{service}": lambda at: [

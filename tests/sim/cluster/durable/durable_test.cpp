@@ -481,4 +481,40 @@ TEST_CASE("durable: a removal outlasts an absence of almost seven days") {
   if (in_time) CHECK(all.listed_by_none("db"));
 }
 
+TEST_CASE("durable: a node that was away for a month brings back nothing that its peers have deregistered") {
+  Trio all;
+  model::CheckOutcome outcome = model::CheckOutcome::passed;
+  all.c.check_by([&](const auto&) { return model::CheckResult{outcome}; });
+  const bool has_snapshot = GENERATE(true, false);
+  all.c.save();
+  all.write(all.c, checked(all.c, "web", "a", {{.kind = model::CheckKind::tcp, .id = "port"}}));
+  all.write(all.c, checked(all.c, "job", "a", {{.kind = model::CheckKind::ttl, .interval_s = 30, .id = "ttl"}}));
+  all.write(all.c, checked(all.c, "kept"));
+  if (has_snapshot) all.c.save();
+  all.split();
+  all.write(all.c, checked(all.c, "new"));
+  all.write(all.c, core::PatchMetadata{key("db"), {{"weight", "5"}}});
+  all.c.kill();
+  for (const char* id : {"db", "web", "job"}) all.write(all.a, cancel(id));
+  for (Machine* each : {&all.a, &all.b}) each->save(), each->kill();
+  for (Machine* each : {&all.a, &all.b, &all.c}) each->clock().step_wall(30 * 24h);
+  all.a.start();
+  all.b.start();
+  all.cluster.run_for(15min);
+  REQUIRE(all.a.node().removed_ms(key("db")) == 0);
+  const bool starts_alone = GENERATE(false, true);
+  CAPTURE(has_snapshot, starts_alone);
+  if (!starts_alone) all.cluster.heal_all();
+  outcome = model::CheckOutcome::refused;
+  all.c.start();
+  all.cluster.run_for(2min);
+  all.heal();
+  for (const char* id : {"db", "web", "job"}) {
+    CAPTURE(id);
+    CHECK(all.listed_by_none(id));
+  }
+  CHECK(all.listed_by_all("kept"));
+  CHECK(all.listed_by_all("new"));
+}
+
 }  // namespace muster::sim::durable

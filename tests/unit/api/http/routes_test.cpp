@@ -87,6 +87,8 @@ TEST_CASE("every route has the role that its clients need") {
             "register or operate DELETE /v1/services/{service}/instances/{id}/metadata",
             "read GET /v1/instances",
             "read GET /v1/hosts",
+            "operate PUT /v1/hosts/drain",
+            "operate DELETE /v1/hosts/drain",
             "read GET /v1/summary",
             "open GET /v1/whoami",
             "read GET /v1/watch",

@@ -403,56 +403,16 @@ TEST_CASE("a new process whose clock is behind gets an incarnation above an evic
   CHECK(json_of(fixture.put(path, R"({"incarnation": 500})"))["next_incarnation"].get<int>() > 2000);
 }
 
-TEST_CASE("a heartbeat with a registration learns whether its replacement runs elsewhere") {
-  Fixture fixture;
-  const std::string own = R"({"address": "2001:DB8:0::1", "port": 80, "secure_port": 443})";
-  const auto told = [&](const std::string& body) {
-    return json_of(fixture.put(path + "/renew?incarnation=5", body))["replacement"];
-  };
-  const auto [fields, is_elsewhere] = GENERATE(table<std::string, bool>({
-      {R"("address": "2001:db8::1", "port": 80, "secure_port": 443)", false},
-      {R"("address": "2001:db8::1", "port": 80, "host_name": "other.example")", false},
-      {R"("address": "2001:db8::1")", false},
-      {R"("address": "2001:db8::2", "port": 80, "secure_port": 443)", true},
-      {R"("address": "2001:db8::1", "port": 81)", true},
-      {R"("address": "2001:db8::1", "port": 80, "secure_port": 444)", true},
-      {R"("port": 80)", true},
-  }));
-  CAPTURE(fields);
-  fixture.put(path, R"({"incarnation": 5})");
-  CHECK(fixture.put(path + "/renew?incarnation=5", own).status == 204);
-  fixture.put(path, R"({"incarnation": 6, )" + fields + "}");
-  CHECK(told(own) == (is_elsewhere ? "elsewhere" : "registered"));
-  for (const char* other_body : {"", "{}", "junk", R"({"port": 1})"}) CHECK(told(other_body) == "registered");
-  CHECK(json_of(fixture.put(path + "/renew?incarnation=7", own))["replacement"] == "registered");
-
-  SECTION("it has left") {
-    fixture.call("DELETE", path + "?incarnation=6");
-    CHECK(told(own) == "left");
-  }
-  SECTION("it was evicted") {
-    fixture.registry.advance(std::chrono::seconds(91));
-    CHECK(told(own) == "evicted");
-  }
-  SECTION("an operator has cancelled it") {
-    fixture.call("DELETE", path);
-    CHECK(told(own) == "cancelled");
-  }
-}
-
-TEST_CASE("a replacement elsewhere is final only while it is registered and reports UP") {
+TEST_CASE("a replaced process may return when its replacement has gone, wherever that ran") {
   Fixture fixture;
   Process server{fixture, 1000}, later{fixture, 2000};
   const auto answer = [&] { return json_of(server.renew(R"({"address": "192.0.2.1", "port": 80})")); };
-  const auto report = [&](const std::string& status) {
-    REQUIRE(fixture.put(path + "/status", Json{{"status", status}, {"incarnation", 2000}}.dump()).status == 200);
-  };
   const auto check_return = [&](const std::string& replacement) {
     const Json told = answer();
     CHECK(told["replacement"] == replacement);
     CHECK(server.return_as(told["next_incarnation"].get<std::uint64_t>()) == 201);
   };
-  const std::string status = GENERATE(as<std::string>{}, "STARTING", "DOWN", "OUT_OF_SERVICE");
+  const std::string status = GENERATE(as<std::string>{}, "UP", "STARTING", "DOWN", "OUT_OF_SERVICE");
   CAPTURE(status);
   REQUIRE(server.start() == 201);
   const Json registration{{"incarnation", 2000}, {"address", "192.0.2.2"}, {"port", 80}, {"status", status}};
@@ -466,21 +426,5 @@ TEST_CASE("a replacement elsewhere is final only while it is registered and repo
   SECTION("it is evicted") {
     fixture.registry.advance(std::chrono::seconds(91));
     check_return("evicted");
-  }
-  SECTION("it reports UP") {
-    report("UP");
-    CHECK(answer()["replacement"] == "elsewhere");
-  }
-  SECTION("it reports UP, and an operator drains it") {
-    report("UP");
-    REQUIRE(fixture.put(path + "/drain", "{}").status == 200);
-    CHECK(answer()["replacement"] == "elsewhere");
-  }
-  SECTION("it reports UP, drains itself, and leaves") {
-    report("UP");
-    report("OUT_OF_SERVICE");
-    CHECK(answer()["replacement"] == "registered");
-    later.leave();
-    check_return("left");
   }
 }

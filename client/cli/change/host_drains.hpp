@@ -1,0 +1,26 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "client/cli/session.hpp"
+
+// The drain of a whole host. The CLI drains each of its instances, and the nodes drain those that register later.
+namespace muster::cli {
+
+/// Whether the selection names hosts or zones, and no service. Such drains have their own default owner.
+bool selects_machines(const Arguments& arguments);
+
+/// The caller's default owner for this selection.
+std::string default_owner(Session& session, const Arguments& arguments);
+
+/// Makes the drain cover the instances that register later at the addresses of `drained`, if the selection has all
+/// instances of its hosts. Otherwise it says that they are not covered.
+void cover_new_instances(Session& session, const Arguments& arguments, const std::vector<Document>& drained,
+                         const Admin::Drain& drain);
+
+/// Ends that for the hosts of the selection. `choice` says whose drains to end. Returns the addresses of those hosts.
+std::vector<std::string> uncover_new_instances(Session& session, const Arguments& arguments,
+                                               const std::vector<Document>& selected, const Admin::Query& choice);
+
+}  // namespace muster::cli
