@@ -45,7 +45,7 @@ external:
   type: LoadBalancer  # or NodePort
   annotations: {}  # such as the one with which your cloud makes an internal load balancer
   loadBalancerClass: ""
-  sourceRanges: []  # the networks that may connect to the load balancer, such as [10.0.0.0/8]
+  sourceRanges: []  # required for a LoadBalancer: the networks that may connect, such as [10.0.0.0/8]
   # Fixed numbers, such as {https: 30761, nacos: 30848, consul: 30500, dns: 30600}. With the type NodePort, Nacos's API
   # needs `nacos`, and its gRPC port is that plus 1000. So it can be at most 31767 in the usual range of node ports.
   nodePorts: {}
