@@ -14,10 +14,12 @@ import java.net.URISyntaxException;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.Locale;
+import java.util.regex.Pattern;
 
 /** Converts an instance of /v1 to what Eureka's client would have read, with the defaults of the Eureka API. */
 final class InstanceInfos {
   private static final String HEALTH_PATH = "/actuator/health";
+  private static final Pattern ZERO = Pattern.compile("[-+]?0+(\\.0+)?");
 
   private InstanceInfos() {}
 
@@ -49,12 +51,18 @@ final class InstanceInfos {
         json.path("incarnation").asLong(), ActionType.ADDED, text(json, "asg_name"));
   }
 
-  /** Whether it is an instance of Nacos that is UP with the weight 0. A weight that was set later wins. */
+  /** Whether it is UP with the weight 0. A 0 from a registration with Nacos counts until `weight` is patched. */
   static boolean isWeightless(JsonNode json) {
     JsonNode metadata = json.path("metadata");
-    boolean none = json.path("metadata_overrides").has("weight") ? "0".equals(text(metadata, "weight"))
-        : "0.0".equals(text(metadata, "nacos-weight"));
-    return none && metadata.has("nacos-name") && "UP".equals(text(json, "status"));
+    JsonNode patches = json.path("metadata_overrides");
+    JsonNode ofNacos =
+        patches.has("nacos-weight") ? patches.path("nacos-weight").path("registered") : metadata.path("nacos-weight");
+    return "UP".equals(text(json, "status"))
+        && (isZero(metadata.path("weight")) || (!patches.has("weight") && isZero(ofNacos)));
+  }
+
+  private static boolean isZero(JsonNode weight) {
+    return weight.isTextual() && ZERO.matcher(weight.textValue()).matches();
   }
 
   private static PortWrapper port(JsonNode json, String field, int unused) {

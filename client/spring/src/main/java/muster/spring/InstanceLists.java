@@ -296,7 +296,7 @@ final class InstanceLists {
     put(name, instance);
   }
 
-  /** The Eureka API shows them as OUT_OF_SERVICE while another instance of their service is UP. */
+  /** The Eureka API shows them as OUT_OF_SERVICE while another instance of their service is UP and has weight. */
   private void restWeightless() {
     Map<String, Boolean> hasOthers = new HashMap<>();
     for (Name name : weightless.stream().filter(one -> changedServices.contains(one.service())).toList()) {

@@ -8,8 +8,10 @@ import static muster.spring.Events.synced;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.netflix.appinfo.InstanceInfo;
 import java.io.ByteArrayInputStream;
+import java.io.File;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -128,6 +130,37 @@ class InstanceListsTest {
     String marked = idle.replace("\"port\"", "\"metadata_overrides\": {\"weight\": {}}, \"port\"");
     apply(change("orders", "idle", marked) + MORE);
     assertThat(ids("orders")).containsExactlyInAnyOrder("b", "idle");
+  }
+
+  private static String withFields(String id, String fields) {
+    return change("orders", id, instance("orders", id, "orders", "UP").replace("\"port\"", fields + ", \"port\""));
+  }
+
+  @Test
+  void theWeightZeroIsReadAsInTheSharedCases() throws IOException {
+    apply(list("orders", "a") + COMPLETE);
+    for (JsonNode one : Follower.JSON.readTree(new File("../testdata/weights.json")).required("cases")) {
+      apply(withFields("b", "\"metadata\": " + one.required("metadata")) + MORE);
+      assertThat(ids("orders").contains("b")).as(one.toString()).isEqualTo(one.required("weight").asInt() > 0);
+    }
+  }
+
+  @Test
+  void allAreListedWhileNoneHasWeight() throws IOException {
+    String zero = "\"metadata\": {\"weight\": \"0\"}";
+    apply(list("orders", "a") + withFields("b", zero) + COMPLETE);
+    assertThat(ids("orders")).containsExactly("a");
+    apply(withFields("a", zero + ", \"metadata_overrides\": {\"weight\": {\"value\": \"0\"}}") + MORE);
+    assertThat(ids("orders")).containsExactlyInAnyOrder("a", "b");
+  }
+
+  @Test
+  void onlyTheRegisteredWeightOfNacosCountsBesideTheProgramsOwn() throws IOException {
+    String patched = "\"metadata\": {\"weight\": \"5\", \"nacos-weight\": \"%s\"}, "
+        + "\"metadata_overrides\": {\"nacos-weight\": {\"registered\": \"%s\"}}";
+    apply(list("orders", "a") + withFields("b", patched.formatted("0.0", "1.0"))
+        + withFields("c", patched.formatted("1.0", "0.0")) + COMPLETE);
+    assertThat(ids("orders")).containsExactlyInAnyOrder("a", "b");
   }
 
   @Test
