@@ -4,9 +4,11 @@ import com.netflix.appinfo.EurekaInstanceConfig;
 import com.netflix.discovery.AbstractDiscoveryClientOptionalArgs;
 import com.netflix.discovery.EurekaClient;
 import com.netflix.discovery.EurekaClientConfig;
+import java.util.Optional;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -25,7 +27,9 @@ import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.PropertySource;
+import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.Environment;
+import org.springframework.core.env.MutablePropertySources;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /**
@@ -37,8 +41,17 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
 @ConditionalOnDiscoveryEnabled
 @ConditionalOnProperty(name = "eureka.client.enabled", matchIfMissing = true)
 @Conditional({MusterAutoConfiguration.IsEnabled.class, MusterAutoConfiguration.WantsLists.class})
-@PropertySource("classpath:muster/spring/timeouts.properties") // every setting of the program takes precedence
+@PropertySource(name = MusterAutoConfiguration.DEFAULTS, value = "classpath:muster/spring/timeouts.properties")
 public class MusterAutoConfiguration {
+  static final String DEFAULTS = "muster's defaults";
+
+  /** Spring would rank the defaults above the program's own {@code @PropertySource} and default properties. */
+  @Bean
+  static BeanFactoryPostProcessor musterDefaultsLast(ConfigurableEnvironment environment) {
+    MutablePropertySources sources = environment.getPropertySources();
+    return beans -> Optional.ofNullable(sources.get(DEFAULTS)).ifPresent(sources::addLast);
+  }
+
   @Bean
   static BalancerCaches musterBalancerCaches() {
     return new BalancerCaches();

@@ -31,6 +31,8 @@ import org.springframework.cloud.loadbalancer.core.CachingServiceInstanceListSup
 import org.springframework.cloud.netflix.eureka.EurekaClientConfigBean;
 import org.springframework.cloud.netflix.eureka.EurekaDiscoveryClient;
 import org.springframework.cloud.netflix.eureka.EurekaDiscoveryClientConfiguration;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.PropertySource;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
@@ -143,6 +145,16 @@ class MusterAutoConfigurationTest {
       assertThat(context.getEnvironment().getProperty("eureka.client.timeout.socket-timeout")).isEqualTo("60000");
       assertThat(context.getEnvironment().getProperty("eureka.client.timeout.connect-timeout")).isEqualTo("5000");
     });
+  }
+
+  @Configuration(proxyBeanMethods = false)
+  @PropertySource("classpath:own-timeout.properties")
+  static class WithOwnFile {}
+
+  @Test
+  void timeoutsFromThePropertySourceOfTheProgramStay() {
+    runner.withUserConfiguration(WithOwnFile.class).run(context ->
+        assertThat(context.getEnvironment().getProperty("eureka.client.timeout.socket-timeout")).isEqualTo("60000"));
   }
 
   @Test
