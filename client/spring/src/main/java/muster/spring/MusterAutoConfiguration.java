@@ -53,6 +53,11 @@ public class MusterAutoConfiguration {
   }
 
   @Bean
+  static RandomPortIds musterRandomPortIds(Environment environment) {
+    return new RandomPortIds(environment);
+  }
+
+  @Bean
   static BalancerCaches musterBalancerCaches() {
     return new BalancerCaches();
   }
