@@ -2,10 +2,12 @@
 """Goal: with the starter, callers learn of changes from muster's stream, and use Eureka's list if there is none.
 Method: a Spring program with the installed starter calls instances by name. Its Eureka client fetches only at the
 start, so any change that the program sees came from the stream. SPRING_BOOT names the version: 3.5, 4 or newest."""
+import json
 import re
 import secrets
 import subprocess
 import sys
+import tempfile
 import unittest
 from pathlib import Path
 
@@ -172,6 +174,58 @@ class Blocking(CallerTest):
             register(self.node, f"many-{number}", A)
             self.lists(f"many-{number}", "a")
         self.soon(lambda: self.assertEqual(self.requests()[-1], "/v1/watch?alive_ms=2000"))
+
+
+class Registration(CallerTest):
+    """Programs with a random port register at one node, whose requests are recorded."""
+
+    def setUp(self):
+        self.node = self.enterContext(cluster.Node(cluster.free_port()))
+        self.tap = Tap(self.node.port)
+
+    def start(self, *settings):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        return self.enterContext(Caller(folder, BOOT, [self.tap.base], NO_FETCHES, *settings))
+
+    def own(self, caller):
+        """The program's instance, as soon as the node has it UP."""
+        (name,) = caller.instances("-", "own")
+        self.soon(lambda: self.assertEqual(self.listed({"instanceId": name}).get("status"), "UP"))
+        return caller.instances("-", "own")[name]
+
+    def listed(self, instance):
+        return json.loads(self.node.get(path("caller", instance["instanceId"])).raw)
+
+    def has_deregistered(self):
+        return any(method == "DELETE" for method, _, _ in self.tap.since())
+
+    def test_each_process_is_listed_and_stays_through_a_refresh(self):
+        first = self.start("eureka.instance.metadata-map.colour=${colour:red}")
+        second = self.start("eureka.instance.metadata-map.run=${random.uuid}", "eureka.client.healthcheck.enabled=true",
+                            "eureka.client.instance-info-replication-interval-seconds=2")
+        one, other = self.own(first), self.own(second)
+        self.assertNotEqual(one["instanceId"], other["instanceId"])
+        for caller, before in (first, one), (second, other):
+            self.assertGreater(self.listed(before)["port"], 0)
+            caller.ask("refresh", "greeting=hello")
+            self.assertFalse(self.has_deregistered())
+            self.assertEqual(self.own(caller)["lastDirtyTimestamp"], before["lastDirtyTimestamp"], "it was never DOWN")
+
+        first.ask("refresh", "colour=blue")
+        self.assertEqual(self.own(first)["instanceId"], one["instanceId"])
+        self.soon(lambda: self.assertEqual(self.listed(one).get("metadata", {}).get("colour"), "blue"))
+        self.assertEqual(self.listed(one)["port"], one["port"]["$"])
+
+        first.process.terminate()
+        first.process.wait(SOON_S)
+        self.assertEqual(self.node.get(path("caller", one["instanceId"])).status, 404)
+        self.assertEqual(self.listed(other)["status"], "UP")
+
+    def test_the_programs_own_id_and_choice_of_refreshes_stay(self):
+        caller = self.start("eureka.instance.instance-id=mine", "eureka.client.refresh.enable=true")
+        self.assertEqual(self.own(caller)["instanceId"], "mine")
+        caller.ask("refresh", "greeting=hello")
+        self.assertTrue(self.has_deregistered())
 
 
 class TrustStoreOfTheJvm(CallerTest):

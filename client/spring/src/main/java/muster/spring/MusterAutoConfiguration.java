@@ -21,6 +21,7 @@ import org.springframework.cloud.netflix.eureka.EurekaDiscoveryClientConfigurati
 import org.springframework.cloud.netflix.eureka.reactive.EurekaReactiveDiscoveryClient;
 import org.springframework.cloud.netflix.eureka.reactive.EurekaReactiveDiscoveryClientConfiguration;
 import org.springframework.context.ApplicationEventPublisher;
+import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
@@ -50,6 +51,11 @@ public class MusterAutoConfiguration {
   static BeanFactoryPostProcessor musterDefaultsLast(ConfigurableEnvironment environment) {
     MutablePropertySources sources = environment.getPropertySources();
     return beans -> Optional.ofNullable(sources.get(DEFAULTS)).ifPresent(sources::addLast);
+  }
+
+  @Bean
+  static RegistrationScope musterRegistrationScope(ConfigurableApplicationContext context) {
+    return new RegistrationScope(context);
   }
 
   @Bean

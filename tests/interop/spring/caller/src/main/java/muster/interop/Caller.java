@@ -3,6 +3,7 @@ package muster.interop;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.netflix.appinfo.ApplicationInfoManager;
 import com.netflix.appinfo.InstanceInfo;
 import com.netflix.discovery.EurekaClient;
 import com.netflix.discovery.converters.EurekaJacksonCodec;
@@ -16,6 +17,7 @@ import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
 import org.springframework.cloud.client.loadbalancer.LoadBalanced;
+import org.springframework.cloud.context.refresh.ContextRefresher;
 import org.springframework.cloud.netflix.eureka.EurekaServiceInstance;
 import org.springframework.cloud.openfeign.EnableFeignClients;
 import org.springframework.cloud.openfeign.FeignClient;
@@ -98,6 +100,12 @@ public class Caller {
       case "instances" -> encode(context.getBean(DiscoveryClient.class).getInstances(name).stream()
           .map(instance -> ((EurekaServiceInstance) instance).getInstanceInfo()).toList());
       case "fetched" -> encode(context.getBean(EurekaClient.class).getInstancesByVipAddress(name, false));
+      case "own" -> encode(List.of(context.getBean(ApplicationInfoManager.class).getInfo()));
+      case "refresh" -> {
+        String[] setting = name.split("=", 2);
+        System.setProperty(setting[0], setting[1]);
+        yield context.getBean(ContextRefresher.class).refresh();
+      }
       default -> throw new IllegalArgumentException("There is no command " + command);
     };
   }
