@@ -34,7 +34,7 @@ class Agent:
             self.command += ["--" + name.replace("_", "-"), str(value)]
         self.environment = {name: value for name, value in os.environ.items()
                             if not name.startswith("MUSTER") and name != "POD_IP"}
-        self.environment.update(environment or {})
+        self.environment.update({"MUSTER_CACHE_DIR": "none", **(environment or {})})  # no files in the real home
         self.numbers = itertools.count(1)
         self.lines, self.log = queue.Queue(), []
 

@@ -286,7 +286,7 @@ class DefaultFolder(Scenario):
         script = 'mount --bind "$0" /etc/hosts && ' + 'mount --bind -o ro "$HOME" "$HOME" && ' * read_only
         return self.agent(
             *nodes or [self.east], wrapper=[*namespaces.unshare("--mount"), "sh", "-c", script + 'exec "$@"', self.hosts],
-            environment={"HOME": str(self.home), "XDG_CACHE_HOME": "", **variables})
+            environment={"HOME": str(self.home), "XDG_CACHE_HOME": "", "MUSTER_CACHE_DIR": "", **variables})
 
     def use(self, *nodes, **variables):
         """Runs a program that finds the service at the registry."""
