@@ -24,7 +24,7 @@ def callers(daemon: musterd.Daemon) -> Facts:
 
 
 def heartbeats(daemon: musterd.Daemon) -> Facts:
-    """Since 0.6.0, a replaced process can send its registration, and so learns where its replacement runs."""
+    """A replaced process learns what has become of its replacement, also if it sends its registration along."""
     path, first = native_path("replaced", "a"), {"address": ELSEWHERE, "port": 1, "status": "UP", "lease": LEASE}
     daemon.put(path, {**first, "incarnation": 1000})
     daemon.put(path, {**first, "incarnation": 2000, "port": 2})
