@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/cli/history/gaps.hpp"
+#include "client/cli/register/port.hpp"
 #include "client/cli/selection.hpp"
 #include "client/cli/service_names.hpp"
 #include "client/cli/times.hpp"
@@ -87,7 +88,11 @@ std::string override_text(const Document& status_override, const Document& since
   for (const Document& drain : owned) drains.push_back(override_text(drain, owned.size() == 1 ? since : Document()));
   if (!drains.empty()) return joined(drains, "; also ");
   const std::string name = status_override["owner"].text();
-  const std::string owner = name.empty() || status_override["by"].is(name) ? "" : "(owner: " + name + ")";
+  const std::string by = status_override["by"].text();
+  // A caller owns its drain by default, under its address or its token's name, which the author may follow with a
+  // remark.
+  const bool is_callers = name.empty() || normal_address(name) || by == name || by.starts_with(name + " ");
+  const std::string owner = is_callers ? "" : "(owner: " + name + ")";
   const Document value = status_override["value"];
   const std::string what = value.is("OUT_OF_SERVICE") ? "drained" : "set to " + value.text();
   const std::string end = time_until(status_override["until"]);

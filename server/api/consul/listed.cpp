@@ -5,7 +5,7 @@
 #include "proto/consul/mapping.hpp"
 #include "proto/model/ip_address.hpp"
 #include "server/core/encoding/maintenance.hpp"
-#include "server/core/encoding/override_texts.hpp"
+#include "server/core/encoding/shown_reason.hpp"
 #include "server/core/values/copies.hpp"
 
 namespace muster::api::consul {
@@ -72,8 +72,7 @@ wire::Listed listed_of(const core::Entry& entry) {
     out.health.push_back(
         {"_node_maintenance", "Node Maintenance Mode", wire::critical, "maintenance", maintenance.of_host.reason});
   if (maintenance.of_instance || (!maintenance && is_drained(record))) {
-    const std::string reason(maintenance ? maintenance.of_instance.reason
-                                         : core::reason_as_written(record.override_->reason));
+    const std::string reason(maintenance ? maintenance.of_instance.reason : core::shown_reason(*record.override_));
     out.health.push_back(
         {"_service_maintenance:" + service.id, "Service Maintenance Mode", wire::critical, "maintenance", reason});
   }

@@ -5,6 +5,7 @@
 #include "server/core/encoding/author.hpp"
 #include "server/core/encoding/dated_writes.hpp"
 #include "server/core/encoding/drain_ledger.hpp"
+#include "server/core/encoding/shown_reason.hpp"
 #include "server/core/values/record.hpp"
 #include "server/core/values/write_times.hpp"
 
@@ -31,7 +32,7 @@ void apply_metadata_overrides(std::vector<std::pair<std::string_view, std::strin
 muster::v1::OverrideOut override_out(const core::Record& record) {
   const auto author = [](const std::string& stored) { return std::string(core::author_as_written(stored)); };
   const core::Override& shown = *record.override_;
-  muster::v1::OverrideOut out{*shown.value, core::reason_as_written(shown.reason), author(shown.by), shown.until_ms,
+  muster::v1::OverrideOut out{*shown.value, core::shown_reason(shown),    author(shown.by), shown.until_ms,
                               {},           core::is_author_via(shown.by)};
   if (!core::has_owned_drains(record)) return out;
   out.by.clear();

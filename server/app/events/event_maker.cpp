@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "proto/model/utf8.hpp"
+#include "server/core/encoding/shown_reason.hpp"
 #include "server/store/snapshot_format.hpp"
 
 namespace muster::app {
@@ -111,7 +112,7 @@ Event EventMaker::of(const core::Change& change) {
   event.by = change.by;
   if (details.drain != nullptr) {
     event.other_ms = details.drain->until_ms;
-    event.reason = shortened_for_event(core::reason_as_written(details.drain->reason), event_reason_bytes_max, reason_);
+    event.reason = shortened_for_event(core::shown_reason(*details.drain), event_reason_bytes_max, reason_);
   } else if (change.cause == core::Cause::expired && change.earlier && core::is_live(change.entry->record)) {
     // No removal has arrived: the peers have forgotten it. A tombstone in the record is that of an earlier life.
     event.node = event.clock = 0;

@@ -292,6 +292,10 @@ class Killed:
         # The copy gets today's date, since a retirement ends a day after its file was written.
         shutil.copytree(recorded / "data", self.data, copy_function=shutil.copy)
         self.shown = json.loads((recorded / "shown.json").read_text(encoding="ascii"))
+        # Nobody is shown the query of a Consul check. The test of the resumed check finds it in the node's request.
+        for one in self.shown["instances"]:
+            if "consul-id" in one["metadata"] and "?" in one["check"].get("path", ""):
+                one["check"]["path"] = one["check"]["path"].partition("?")[0] + "?***"
 
     def start(self, config="", **environment):
         config = NO_PROBES + killed.CONFIG + config

@@ -144,12 +144,13 @@ class Reading(WithNode):
         self.node.post("/eureka/apps/SHOP", {"instance": instance}, content_type="application/json")
         self.node.put("/eureka/apps/SHOP/s1/status?value=DOWN")
         self.assertRegex(self.muster("why", "SHOP", "s1").stdout, r"(?s)set to DOWN \w+ ago by 127.0.0.1.*Eureka API")
-        self.assertRegex(self.muster("undrain", "SHOP", "--force").stdout, "s1 .* kept +set to DOWN")
+        self.assertRegex(self.muster("undrain", "SHOP", "--all").stdout, "s1 .* kept +set to DOWN")
         self.assertEqual(self.instance("shop", "s1")["status"], "DOWN")
         self.node.put("/eureka/apps/SHOP/s1/status?value=UP")
-        self.assertIn("still get calls: shop s1", self.muster("drain", "SHOP", "--reason", "x", code=1).stderr)
+        self.muster("drain", "SHOP", "--reason", "x", "--force")
+        self.assertEqual(self.instance("shop", "s1")["status"], "OUT_OF_SERVICE")
         self.node.put("/eureka/apps/SHOP/s1/status?value=DOWN")
-        self.muster("undrain", "SHOP", "s1")
+        self.muster("undrain", "SHOP", "s1", "--all")
         self.assertEqual(self.instance("shop", "s1")["status"], "UP")
 
     def test_a_mistyped_service_gets_a_suggestion(self):
@@ -216,13 +217,12 @@ class Writing(WithNode):
         self.node.delete(path("late", "l1"))
         register(self.node, "named", "n1", address="10.0.5.2", host_name="moved")
         self.assertIn("late l1", self.muster("undrain", "--host", "moved", code=1).stderr)
-        self.muster("undrain", "late", "l1")
+        self.muster("undrain", "late", "l1", "--owner", "host")
         self.muster("undrain", "--host", "moved")
 
     def test_a_host_is_drained_and_undrained_in_one_step(self):
         done = self.muster("drain", "--address", "10.0.0.7", "--reason", "kernel", "--for", "1h30m")
         self.assertIn("2 instances drained.", done.stdout)
-        self.assertIn("new ids are not covered", done.stderr)
         self.assertEqual(self.drained(), ["m1", "o1"])
         self.assertRegex(self.muster("instances", "mail", "m1").stdout, "kernel; ends in 1h(30|29)m")
         self.node.delete(path("mail", "m1"))
@@ -249,21 +249,25 @@ class Writing(WithNode):
         self.muster("drain", "mail", "m1", "--reason", "keep out")
         kept = self.instance("mail", "m1")["override"]
         results = self.json("drain", *host, "--reason", "short", "--for", "1h")["results"]
-        self.assertEqual({one["id"]: one["result"] for one in results}, {"m1": "kept", "o1": "done"})
-        self.assertIn('different reasons: "keep out", "short"', self.muster("undrain", *host, code=1).stderr)
+        self.assertEqual({one["id"]: one["result"] for one in results}, {"m1": "done", "o1": "done"})
         self.muster("undrain", *host, "--reason", "shrot", code=1)
         self.assertEqual(self.drained(), ["m1", "o1"])
-        longer = self.muster("drain", *host, "--reason", "x")
-        self.assertIn("come back before this drain ends: orders o1\n", longer.stderr)
-        self.muster("undrain", *host, "--reason", "short")
+        self.assertIn("stay drained by others: mail m1", self.muster("undrain", *host).stderr)
         self.assertEqual((self.drained(), self.instance("mail", "m1")["override"]), (["m1"], kept))
-        self.muster("drain", *host, "--reason", "forced", "--force")
-        self.assertEqual(self.instance("mail", "m1")["override"], kept)
-        self.muster("drain", *host, "--reason", "replaced", "--replace")
-        self.muster("drain", "orders", "o1", "--reason", "named")
-        self.assertEqual([self.instance(*one)["override"]["reason"] for one in [("mail", "m1"), ("orders", "o1")]],
+
+    def test_a_drain_of_a_service_keeps_the_earlier_drain_of_an_instance(self):
+        self.muster("drain", "mail", "m1", "--reason", "keep out", "--for", "1h")
+        kept = self.instance("mail", "m1")["override"]
+        longer = self.muster("drain", "mail", "--reason", "all", "--force")
+        self.assertIn("come back before this drain ends: mail m1\n", longer.stderr)
+        self.assertIn('different reasons: "all", "keep out"', self.muster("undrain", "mail", code=1).stderr)
+        self.muster("undrain", "mail", "--reason", "all")
+        self.assertEqual((self.drained(), self.instance("mail", "m1")["override"]), (["m1"], kept))
+        self.muster("drain", "mail", "--reason", "replaced", "--replace", "--force")
+        self.muster("drain", "mail", "m2", "--reason", "named")
+        self.assertEqual([self.instance("mail", name)["override"]["reason"] for name in ("m1", "m2")],
                          ["replaced", "named"])
-        self.muster("undrain", *host, "--force")
+        self.muster("undrain", "mail", "--force")
         self.assertEqual(self.drained(), [])
 
     def test_a_host_is_not_drained_partly_in_silence(self):
@@ -337,7 +341,7 @@ class Writing(WithNode):
         self.assertEqual(self.node.get("/v1/services").json()["hash"], before)
 
     def test_a_weight_is_set_and_reset(self):
-        self.assertIn("Eureka callers ignore weights", self.muster("weight", "orders", "o1", "0").stderr)
+        self.muster("weight", "orders", "o1", "0")
         self.muster("weight", "--zone", "z8", "7")
         self.assertEqual([self.instance("orders", name)["metadata"]["weight"] for name in ("o1", "o2")], ["0", "7"])
         self.assertRegex(self.muster("why", "orders", "o2").stdout, r"weight was set to 7, \w+ ago; registered: 50")

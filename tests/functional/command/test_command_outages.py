@@ -105,7 +105,7 @@ class OneNode(CommandTest):
         self.assertEqual(self.changed("weight", "shop", "50", "--with-reserves"), ["own", "spare"])
         self.assertEqual(self.changed("drain", "--address", "10.0.0.2", "--reason", "disk"), ["spare"])
         self.assertIn("the reserve stays drained", self.muster("undrain", "shop").stderr)
-        self.assertEqual(self.changed("undrain", "shop", "--with-reserves"), ["spare"])
+        self.assertEqual(self.changed("undrain", "shop", "--with-reserves", "--all"), ["spare"])
         self.node.delete(path("shop", "own"))
         self.assertIn("only reserves match", self.muster("drain", "shop", "--reason", "x", "--force", code=1).stderr)
 

@@ -43,7 +43,8 @@ class WithTokens(Drains):
         roles = {"operator": "operate", "pipeline": "operate", "team": "operate:orders"}
         tokens.write_text("".join(f"{name} sha256:{hashlib.sha256(token_of(name).encode()).hexdigest()} read {role}\n"
                                   for name, role in roles.items()))
-        self.start_node(f'[access]\ntokens_file = "{tokens}"\nanonymous_roles = ["read", "register:*"]\n')
+        self.start_node(f'[cluster]\nsecret = "{token_of("nodes")}"\n'
+                        f'[access]\ntokens_file = "{tokens}"\nanonymous_roles = ["read", "register:*"]\n')
 
     def run_as(self, name, *words, code=0):
         return self.muster(*words, code=code, MUSTER_TOKEN=token_of(name))
@@ -121,7 +122,7 @@ class WithoutTokens(Drains):
     def test_a_hosts_drain_covers_new_ids_after_a_reboot(self):
         for selection in HOST, ("--host", "WEB-1"), ("--address", "10.0.0.6/31"):
             with self.subTest(selection):
-                self.muster("drain", *selection, "--reason", "kernel", "--for", "30m")
+                self.muster("drain", *selection, "--reason", "kernel", "--for", "30m", "--force")
                 self.node.crash()
                 self.node.restart()
                 register(self.node, "orders", "o3", address="10.0.0.7", host_name="web-1")

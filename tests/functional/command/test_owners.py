@@ -60,16 +60,17 @@ class OneNode(CommandTest):
         done(self.node.put(path("orders", "i"), self.node.get(path("orders", "i")).json()))
         self.assertIn("drained by 127.0.0.1 (owner: b): b work", self.muster("why", "orders", "i").stdout)
         for _ in range(2):
-            self.assertIn("orders i (no owner, b, c, d)", self.muster("undrain", "orders", "--owner", "a").stderr)
+            self.assertIn("orders i (127.0.0.1, b, c, d)", self.muster("undrain", "orders", "--owner", "a").stderr)
         event = self.node.get("/v1/events").json()["events"][-1]
         self.assertEqual((event["cause"], event["by"]), ("undrained", "127.0.0.1 (owner a)"))
         self.muster("undrain", "orders", "--owner", "b", "--reason", "c work", code=1)
-        self.assertIn("owners: b;", self.muster("undrain", "orders", "--reason", "b work").stderr)
-        self.assertEqual(self.owners("orders"), [None, "c", "d"])
-        self.assertIn("until its owners", self.muster("enable", "orders", "i").stderr)
+        self.assertIn("owners: b\n", self.muster("undrain", "orders", "--reason", "b work").stderr)
+        self.assertEqual(self.owners("orders"), ["127.0.0.1", "c", "d"])
+        self.assertIn("until its drains end", self.muster("enable", "orders", "i").stderr)
+        self.muster("undrain", "orders", "i")
         self.assertEqual(self.owners("orders"), ["c", "d"])
         done(writes.SET_STATUS(self.node, "orders"))
-        self.assertIn("owners: c, d;", self.muster("undrain", "orders", "i").stderr)
+        self.assertIn("owners: c, d\n", self.muster("undrain", "orders", "i", "--all").stderr)
         self.assertEqual(self.owners("orders"), [])
 
     def test_other_apis_and_an_owner_do_not_end_each_others_work(self) -> None:

@@ -52,7 +52,7 @@ def mark_cases(kind: str, write: Callable) -> dict:
     """As CASES, but each ends with whether the instance is kept out of service, and its weight."""
     start, start_disabled, stop = write("POST"), write("POST", enabled="false"), write("DELETE")
     disable, enable = write("PUT", enabled="false", weight=5), write("PUT", enabled="true", weight=7)
-    drained, undrained = at_only_instance("PUT", "drain"), at_only_instance("DELETE", "drain")
+    drained, undrained = at_only_instance("PUT", "drain"), at_only_instance("DELETE", "drain?all=true")
     cases = {
         "unseen": ([start], [disable], [stop, start], (True, "500")),
         "twice": ([start], [disable], [stop, start, stop, start], (True, "500")),

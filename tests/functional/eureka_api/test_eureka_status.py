@@ -91,6 +91,8 @@ class EurekaStatus(musterd.DaemonTest):
         self.shows("REMOVAL", "DOWN", "UNKNOWN")
         self.expect(self.daemon.put("/v1/services/removal/instances/a/drain", {}), 200)
         self.expect(self.daemon.delete("/eureka/apps/REMOVAL/a/status?value=UP"), 200)
+        self.assertEqual(read(self.daemon, "REMOVAL", "a")["overriddenStatus"], "OUT_OF_SERVICE")
+        self.expect(self.daemon.delete("/v1/services/removal/instances/a/drain"), 200)
         self.shows("REMOVAL", "DOWN", "UNKNOWN")
 
     def test_patched_metadata_stays_until_a_registration_has_a_new_value(self):
@@ -111,12 +113,14 @@ class EurekaStatus(musterd.DaemonTest):
         register(self.daemon, "DRAINED", "a")
         self.shows("DRAINED", "OUT_OF_SERVICE", "OUT_OF_SERVICE")
 
-    def test_the_end_of_a_drain_also_ends_the_status_that_it_replaced(self):
+    def test_the_end_of_a_drain_leaves_a_status_that_was_set_before(self):
         register(self.daemon, "BOTH", "a", status="STARTING")
         self.put("BOTH", "/status?value=UP")
         self.put("BOTH", "/status?value=OUT_OF_SERVICE")
         self.expect(self.daemon.put("/v1/services/both/instances/a/drain", {}), 200)
         self.expect(self.daemon.delete("/v1/services/both/instances/a/drain"), 200)
+        self.shows("BOTH", "OUT_OF_SERVICE", "OUT_OF_SERVICE")
+        self.expect(self.daemon.delete("/v1/services/both/instances/a/drain?all=true"), 200)
         self.shows("BOTH", "UP", "UNKNOWN")
 
     def test_a_native_instance_is_asked_for_the_status_that_was_replaced(self):

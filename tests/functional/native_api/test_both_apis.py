@@ -84,15 +84,17 @@ class BothApis(musterd.DaemonTest):
         self.assertEqual(shown["data_center"], {"name": "Amazon", "metadata": amazon["metadata"]})
         self.assertEqual(shown["zone"], "us-east-1c")
 
-    def test_a_drain_through_one_api_can_be_ended_through_the_other(self):
+    def test_a_write_through_one_api_shows_in_the_other(self):
         register(self.daemon, "CROSS6", "a", status="UP")
         self.daemon.put("/v1/services/cross6/instances/a/drain", {"reason": "kernel"})
         self.assertEqual(read(self.daemon, "CROSS6", "a")["status"], "OUT_OF_SERVICE")
         self.daemon.delete("/eureka/apps/CROSS6/a/status")
+        self.assertEqual(self.native("cross6", "a")["status"], "OUT_OF_SERVICE")
+        self.daemon.delete("/v1/services/cross6/instances/a/drain")
         self.assertEqual(self.native("cross6", "a")["status"], "UP")
         self.daemon.put("/eureka/apps/CROSS6/a/status?value=OUT_OF_SERVICE")
         self.assertEqual(self.native("cross6", "a")["override"]["value"], "OUT_OF_SERVICE")
-        self.daemon.delete("/v1/services/cross6/instances/a/drain")
+        self.daemon.delete("/v1/services/cross6/instances/a/drain?all=true")
         self.assertEqual(read(self.daemon, "CROSS6", "a")["status"], "UP")
         self.daemon.patch("/v1/services/cross6/instances/a/metadata", {"k": "v"})
         self.assertEqual(read(self.daemon, "CROSS6", "a")["metadata"], {"k": "v"})

@@ -87,7 +87,8 @@ class ThreeNodes(unittest.TestCase):
     def test_without_tokens_everybody_has_all_roles(self):
         self.assertEqual(self.nodes[0].get("/v1/whoami").json(),
                          {"access_control": False, "identity": None, "authenticated_by": None, "address": "127.0.0.1",
-                          "roles": ["read", "operate", "register:*"], "patterns_by_parts": True})
+                          "roles": ["read", "operate", "register:*"], "patterns_by_parts": True,
+                          "drain_owner": "127.0.0.1", "host_drain_owner": "host"})
 
 
 class AfterAKill(unittest.TestCase):

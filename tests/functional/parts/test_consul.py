@@ -165,7 +165,7 @@ class OneNode(musterd.DaemonTest):
         other.register("twin", ID="unique", Port=81)
         for path in "service/deregister/twin", "check/pass/service:twin", "service/maintenance/twin?enable=true":
             self.assertIn("twin@127.0.0.2", self.consul.put("agent/" + path, status=404).text)
-        self.consul.put("agent/service/deregister/unique")
+        self.consul.put("agent/service/deregister/unique@127.0.0.2")
         self.assertEqual(self.consul.states("twin"), {"service:twin": "critical"})
 
     def test_a_check_id_means_the_last_registration_which_is_a_new_incarnation(self):

@@ -54,8 +54,8 @@ class OwnAgents(HostsTest):
         for result in "pass", "fail":
             self.host(23).put(f"agent/check/{result}/service:cart-api")
         self.host(24).put("agent/service/deregister/cart-api")
-        self.host(25).register("base", ID="db", Address="127.0.0.26")
-        self.host(24).put("agent/service/deregister/db")
+        self.host(25).register("base", ID="base-1", Address="127.0.0.26")
+        self.host(24).put("agent/service/deregister/base-1")
         self.assertEqual([self.host(24).addresses(name, "") for name in ("cart", "base")], [[], []])
 
     def test_springs_default_request_gets_no_critical_instance_while_another_works(self) -> None:

@@ -63,7 +63,8 @@ def take_step(node: cluster.Node, host: Consul, service: str, step: str) -> None
         host.put(f"agent/{path}?enable={str(verb == 'on').lower()}")
     else:
         path = f"/v1/services/{service}/instances/{name}@{host.source.replace('127.', '10.')}"
-        reply = node.request("PUT" if verb == "drain" else "DELETE", path + ("" if verb == "cancel" else "/drain"))
+        reply = node.request("PUT" if verb == "drain" else "DELETE",
+                             path + {"cancel": "", "drain": "/drain", "undrain": "/drain?all=true"}[verb])
         assert reply.status < 300, reply
 
 

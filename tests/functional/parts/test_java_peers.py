@@ -225,7 +225,7 @@ class Incoming(BridgeTest):
         daemon = self.bridged(JavaServer())
         drained = {"status": "OUT_OF_SERVICE", "overriddenStatus": "OUT_OF_SERVICE"}
         send_batch(daemon, *(entry("Register", "A", name, **drained) for name in "abc"))
-        daemon.delete("/v1/services/a/instances/a/drain")
+        daemon.delete("/v1/services/a/instances/a/drain?all=true")
         send_batch(
             daemon,
             entry("DeleteStatusOverride", "A", "b", status="UP"),

@@ -5,6 +5,7 @@
 
 #include "server/core/encoding/drain_ledger.hpp"
 #include "server/core/encoding/stored_requests.hpp"
+#include "server/core/merge/merge.hpp"
 #include "tests/sim/cluster/fleet.hpp"
 
 // Goal: the drain of a host covers every instance at its address, and no other, for as long as it lasts.
