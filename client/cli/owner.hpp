@@ -24,7 +24,7 @@ inline std::vector<Document> drains_of(const Document& instance) {
   return all ? std::vector<Document>(1, all) : std::vector<Document>();
 }
 
-/// Null if this owner has none. The empty owner finds the override without an owner.
+/// Null if this owner has none.
 inline Document drain_of(const Document& instance, const std::string& owner) {
   for (const Document& drain : drains_of(instance))
     if (drain["owner"].is(owner)) return drain;

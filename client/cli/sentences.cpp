@@ -36,7 +36,8 @@ std::string reason_text(const Document& instance, const Document& why) {
   }
   if (cause.is("idle_reserve") && instance["metadata"]["muster-stale"])
     return "it is a stale copy, which gets calls only while no other instance works";
-  if (cause.is("idle_reserve")) return "it is an idle reserve, which gets calls only while no preferred instance works";
+  if (cause.is("idle_reserve"))
+    return "it is an idle reserve, which gets calls only while too few preferred instances work";
   if (cause.is("reported")) return joined({"it reported", instance["reported_status"].text(), since}, " ");
   if (cause.is("check_pending")) return "its check has had no result yet";
   if (cause.is("suspected")) return "it may be dead: a newer instance has its address and port, and the same check";

@@ -124,7 +124,7 @@ services:
     environment:
       <<: *settings
       CONSOLE_URL: https://127.0.0.1:8761/ui/  # the shop starts last, so it prints this address
-      CACHE_DIR: /var/cache/shop  # if no node responds, the shop uses the lists in this folder, even after a restart
+      MUSTER_CACHE_DIR: /var/cache/shop  # if no node responds, the shop uses these lists, even after a restart
     depends_on:
       <<: *after-the-nodes
       prices: {condition: service_healthy}

@@ -179,7 +179,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A drain on {{ $labels.host }} has no end, and is {{ $value | humanizeDuration }} old."
-          description: "`muster status` says who has set it. If the work is done, end it with `muster undrain`."
+          description: "`muster status` says who has set it, and shows the command that ends it."
           runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#what-if-a-drain-was-forgotten'
 
       # A single pause stays in the lag for about a minute. A node that is behind keeps its lag short, and may catch up

@@ -1,5 +1,6 @@
 #include "proto/v1/read.hpp"
 
+#include <algorithm>
 #include <array>
 
 #include "proto/model/owner_name.hpp"
@@ -96,7 +97,7 @@ Read<Drain> read_drain(std::string_view body, std::size_t reason_bytes_max, int 
     if (value.is_null()) return true;
     if (index == 0)
       return read_text(value, "reason", drain.reason, faults) &&
-             check_drain_text("reason", drain.reason, reason_bytes_max, faults);
+             check_drain_text("reason", drain.reason, std::min(reason_bytes_max, owned_reason_bytes_max), faults);
     if (index == 1)
       return read_text(value, "by", drain.by, faults) && check_drain_text("by", drain.by, drain_by_bytes_max, faults);
     if (index == 3)
@@ -107,7 +108,6 @@ Read<Drain> read_drain(std::string_view body, std::size_t reason_bytes_max, int 
     drain.ttl_s = static_cast<std::uint32_t>(seconds);
     return true;
   });
-  if (faults.none()) check_drain_text("reason", drain.reason, owned_reason_bytes_max, faults);
   return result(faults, std::move(drain));
 }
 

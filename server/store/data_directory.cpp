@@ -131,7 +131,7 @@ std::string DataDirectory::problem_of(const std::string& path) {
   std::error_code ignored;
   int unread = 0;
   const bool is_reachable = try_patiently([&] {
-    struct stat status {};
+    struct stat status{};
     unread = ::stat(path.c_str(), &status) == 0 ? 0 : errno;
     return unread == EACCES || unread == ENAMETOOLONG || !is_read_error(unread);
   });
@@ -163,7 +163,9 @@ DataDirectory::DataDirectory(std::string path) : path_(std::move(path)), lock_(o
     lock_error = ::flock(lock_.get(), LOCK_EX | LOCK_NB) == 0 ? 0 : errno;
     return lock_error == 0 || lock_error == EWOULDBLOCK;
   });
-  if (lock_error == EWOULDBLOCK) refuse_directory(path_, "another musterd uses it; give each node its own directory");
+  if (lock_error == EWOULDBLOCK)
+    refuse_directory(path_,
+                     "another musterd uses it; give each node its own directory, or its own port for the default one");
   if (lock_error != 0) refuse_with_errno(path_ + "/lock", "locked", lock_error);
   drop_unfinished();
   std::error_code error;

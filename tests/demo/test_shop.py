@@ -65,7 +65,8 @@ class Shop(DaemonTest):
 
     def start(self, **more):
         environment = {**more, "PATH": os.environ["PATH"], "LISTEN": "127.0.0.1:0", "INSTANCE": "shop-1", "MUSTER_ADDRESS": "127.0.0.1",
-                       "MUSTER_NODES": f"http://127.0.0.1:{self.daemon.port}", "NODE_NAMES": "node1", "CACHE_DIR": self.folder}
+                       "MUSTER_NODES": f"http://127.0.0.1:{self.daemon.port}", "NODE_NAMES": "node1",
+                       "MUSTER_CACHE_DIR": self.folder}
         self.process = subprocess.Popen([ROOT / "deploy/compose/shop/shop.mjs"], env=environment, stdin=subprocess.DEVNULL,
                                         stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
         self.port = int(self.process.stdout.readline().rpartition(":")[2])

@@ -70,7 +70,7 @@ void note_warnings(const Document& response, std::set<std::string>& shown) {
 /// A node judges every entry before the first is written. Each entry gets `owner`, or else keeps the one that it has.
 /// Returns the names of those that would be taken from another owner.
 std::vector<std::string> plan_registrations(Session& session, std::vector<Document>& entries, const std::string& owner,
-                                            Batch& batch, std::set<std::string>& shown_warnings) {
+                                            Batch& batch) {
   std::vector<std::string> taken;
   std::set<std::string> seen_services;
   Progress progress;
@@ -87,8 +87,6 @@ std::vector<std::string> plan_registrations(Session& session, std::vector<Docume
       plan = session.read(put(session, entry, {{"dry_run", "true"}}));
     }
     if (!present.empty() && owner_of(plan["after"]) != present) taken.push_back(name_of(entry) + " (" + present + ")");
-    if (plan["warnings"]) progress.clear();
-    note_warnings(plan, shown_warnings);
     std::set<std::string> fields;
     add_differences(plan["before"], plan["after"], "", fields);
     const Document row = plan["after"].with("service", entry["service"]).with("id", entry["id"]);
@@ -136,15 +134,14 @@ int run_apply(const Arguments& arguments) {
   std::vector<Document> entries = read_instance_file(arguments.text("FILE"));
   Session session(arguments);
   Batch batch{.participle = "changed", .stops_at_failure = true};
-  std::set<std::string> warnings;
-  if (const auto taken = plan_registrations(session, entries, owner, batch, warnings);
+  if (const auto taken = plan_registrations(session, entries, owner, batch);
       !taken.empty() && !arguments.has("--take-over"))
     batch.refusal =
         "these have another owner: " + first_of(taken) + "; nothing was changed. Add --take-over to change their owner";
   std::map<std::string, Document> wanted;
   for (const Document& entry : entries) wanted[key_of(entry)] = entry;
-  const std::vector<Document> others = read_others(session, wanted, owner);
   const bool prunes = arguments.has("--prune");
+  const auto others = prunes || !owner.empty() ? read_others(session, wanted, owner) : std::vector<Document>();
   // Cancels come last, so that a failure leaves the old instances.
   if (prunes) batch.instances.insert(batch.instances.end(), others.begin(), others.end());
   if (prunes && owner.empty() && !others.empty())
@@ -152,6 +149,7 @@ int run_apply(const Arguments& arguments) {
   else if (entries.empty() && !batch.instances.empty() && !arguments.has("--force"))
     batch.refusal = "the file has no instance; nothing was changed. Add --force to deregister all";
   batch.before = [](const Document& one) { return one["before"].text(state_before(one)); };
+  std::set<std::string> warnings;
   batch.write = [&](const std::string& service, const std::string& id) {
     const auto entry = wanted.find(service + "/" + id);
     if (entry == wanted.end()) return session.admin().cancel(service, id);
@@ -160,7 +158,7 @@ int run_apply(const Arguments& arguments) {
     return response;
   };
   run_batch(session, arguments, batch);
-  if (!others.empty() && !prunes && !owner.empty())
+  if (!others.empty() && !prunes)
     note("--prune would deregister " + counted(std::ssize(others), "checked instance") +
          " that the file does not name");
   return exit_done;

@@ -42,8 +42,7 @@ std::vector<std::string> services_left_without(const Selected& selected) {
 /// Says which instances keep the caller's earlier drain.
 void report_kept(const std::vector<Document>& kept, const std::string& owner, const Admin::Drain& drain) {
   if (kept.empty()) return;
-  note("your earlier drain was kept on " + counted(std::ssize(kept), "instance") +
-       "; --replace, or SERVICE ID, replaces it");
+  note("your earlier drain was kept on " + counted(std::ssize(kept), "instance") + "; --replace replaces it");
   std::vector<std::string> sooner;
   for (const Document& instance : kept) {
     const auto end = moment_of(drain_of(instance, owner)["until"]);
@@ -85,12 +84,18 @@ int run_drain(const Arguments& arguments) {
   }
   Session session(arguments);
   Selected selected = select_with_absent(session, arguments);
-  if (selected.instances.empty()) nothing_selected(session, arguments);
-  keep_own_instances(arguments, selected);
-  if (drain.owner.empty() && selects_machines(arguments)) drain.owner = default_owner(session, arguments);
-  // A drain of many instances must not shorten one that the same caller has set for a single one of them.
+  if (!selected.instances.empty()) {
+    keep_own_instances(arguments, selected);
+  } else if (const bool is_host = can_cover_new_instances(session, arguments, {});
+             !is_host || !arguments.has("--force")) {
+    // A mistyped address must not look like a drained host.
+    if (is_host) note("--force drains the instances that register there later");
+    nothing_selected(session, arguments);
+  }
+  // A drain of many instances must not shorten one that the same caller has set before.
   const bool keeps_earlier = drain.owner.empty() && !arguments.has("--replace") && !arguments.has("ID");
-  const std::string owner = keeps_earlier ? default_owner(session, arguments) : drain.owner;
+  const std::string owner = drain.owner.empty() ? default_owner(session, arguments) : drain.owner;
+  if (selects_machines(arguments)) drain.owner = owner;
   std::vector<Document> kept;
   if (keeps_earlier) {
     const auto has_own_drain = [&](const Document& instance) { return bool(drain_of(instance, owner)); };
@@ -111,7 +116,7 @@ int run_drain(const Arguments& arguments) {
              .write = [&](const auto& service, const auto& id) { return session.admin().drain(service, id, drain); },
              .before = state_before});
   if (!emptied.empty()) note("warning: this leaves no instance UP in " + emptied);
-  cover_new_instances(session, arguments, selected.instances, drain);
+  cover_new_instances(session, arguments, selected.instances, kept, drain);
   if (!arguments.has("SERVICE")) warn_of_hidden_instances(session);
   if (arguments.has("--host"))
     note("--host knows only the addresses that instances have registered with that name; for others use --address");
@@ -136,7 +141,7 @@ Command drain_command() {
                {.name = "--for", .value = "TIME", .help = "End the drain after this time, such as 30m"},
                {.name = "--owner", .value = "NAME", .help = "A procedure or team that owns this drain in your place"},
                {.name = "--by", .value = "NAME", .help = "Your name, shown beside that of the token"},
-               {.name = "--force", .help = "Drain even the last instance that is UP"},
+               {.name = "--force", .help = "Drain even the last instance that is UP, or an address without instances"},
                {.name = "--replace", .help = "Replace your earlier drains of the selected instances"},
                with_reserves_parameter(),
                dry_run_parameter()}),

@@ -46,7 +46,7 @@ int run_enable(const Arguments& arguments) {
     if (is_meant && one["override"]["drains"])
       note(name_of(one) + " stays out of service until its drains end; see `muster undrain`");
     if (is_meant && is_reserve(one))
-      note(name_of(one) + " is a reserve, so it gets calls only while no preferred instance of its service works");
+      note(name_of(one) + " is a reserve, so it gets calls only while too few preferred instances work");
     (is_meant ? batch.instances : batch.kept).push_back(one);
   }
   run_batch(session, arguments, batch);

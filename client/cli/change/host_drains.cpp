@@ -32,14 +32,22 @@ std::vector<std::string> write_hosts(Session& session, const Admin::Request& req
     Admin::Request part = request;
     part.query.append_range(hosts | std::views::drop(at) | std::views::take(hosts_per_request));
     part.query.emplace_back("w", "2");
-    for (const Document& host : session.read(session.admin().request(part))["hosts"].items())
+    auto response = session.admin().request(part);
+    if (!response && response.error().problem == "drained-by-others") {
+      note("the drain of new instances is another's, and stays; --all ends it too");
+      continue;
+    }
+    for (const Document& host : session.read(std::move(response))["hosts"].items())
       changed.insert(host["address"].text());
   }
   return {changed.begin(), changed.end()};
 }
 
-Admin::Query addresses_of(const std::vector<Document>& instances) {
+/// The addresses of these instances, and the single addresses among `named`.
+Admin::Query addresses_of(const std::vector<Document>& instances, const std::vector<std::string>& named = {}) {
   std::set<std::pair<std::string, std::string>> filters;
+  for (const std::string& text : named)
+    if (const auto address = normal_address(text)) filters.emplace("address", *address);
   for (const Document& instance : instances)
     if (const auto address = normal_address(instance["address"].text())) filters.emplace("address", *address);
   return {filters.begin(), filters.end()};
@@ -53,15 +61,25 @@ bool selects_machines(const Arguments& arguments) {
 }
 
 std::string default_owner(Session& session, const Arguments& arguments) {
-  return session.whoami()[selects_machines(arguments) ? "host_drain_owner" : "drain_owner"].text();
+  if (!selects_machines(arguments)) return session.whoami()["drain_owner"].text();
+  const bool names_hosts = arguments.has("--address") || arguments.has("--host");
+  return session.whoami()[names_hosts ? "host_drain_owner" : "zone_drain_owner"].text();
+}
+
+bool can_cover_new_instances(Session& session, const Arguments& arguments, const std::vector<Document>& drained) {
+  return selects_only_by(arguments, {"address", "host"}) &&
+         !addresses_of(drained, arguments.texts("--address")).empty() && may_drain_hosts(session);
 }
 
 void cover_new_instances(Session& session, const Arguments& arguments, const std::vector<Document>& drained,
-                         const Admin::Drain& drain) {
-  if (arguments.has("ID") || arguments.has("--dry-run")) return;
-  const Admin::Query addresses = addresses_of(drained);
-  if (!selects_only_by(arguments, {"address", "host"}) || addresses.empty() || !may_drain_hosts(session))
+                         const std::vector<Document>& kept, const Admin::Drain& drain) {
+  const bool names_instances = arguments.has("ID") || (arguments.has("SERVICE") && arguments.has("--address"));
+  if (names_instances || arguments.has("--dry-run")) return;
+  if (!can_cover_new_instances(session, arguments, drained.empty() ? kept : drained))
     return note("instances that register later with new ids are not covered; run this again for them");
+  Admin::Query addresses = addresses_of(drained, arguments.texts("--address"));
+  for (const auto& earlier : addresses_of(kept)) std::erase(addresses, earlier);
+  if (addresses.empty()) return;
   Document body = Document::object({}).with("reason", drain.reason).with("owner", drain.owner);
   if (!drain.by.empty()) body = body.with("by", drain.by);
   if (drain.length.count() != 0) body = body.with("ttl_s", Document::whole(drain.length.count()));
@@ -79,10 +97,16 @@ void cover_new_instances(Session& session, const Arguments& arguments, const std
 
 std::vector<std::string> uncover_new_instances(Session& session, const Arguments& arguments,
                                                const std::vector<Document>& selected, const Admin::Query& choice) {
-  if (!selects_only_by(arguments, {"address", "host", "drained"}) || !may_drain_hosts(session)) return {};
-  Admin::Query hosts = selection_query(arguments);
-  std::erase_if(hosts, [](const auto& filter) { return filter.first == "drained"; });
-  if (arguments.has("--host")) hosts.append_range(addresses_of(selected));
+  // Without a choice, the selection means the caller's drains of instances.
+  if (choice.empty() || arguments.has("SERVICE") || !may_drain_hosts(session)) return {};
+  Admin::Query hosts = addresses_of(selected);
+  if (selects_only_by(arguments, {"address", "host", "drained"})) {
+    if (!arguments.has("--host")) hosts.clear();
+    hosts.append_range(selection_query(arguments));
+    std::erase_if(hosts, [](const auto& filter) { return filter.first == "drained"; });
+  } else if (hosts.empty() || !arguments.has("--all")) {
+    return {};
+  }
   return write_hosts(session, {.method = "DELETE", .path = "/v1/hosts/drain", .query = choice}, hosts);
 }
 

@@ -1,7 +1,6 @@
 #include <strings.h>
 
 #include <algorithm>
-#include <map>
 #include <set>
 
 #include "client/cli/absent_overrides.hpp"
@@ -28,25 +27,24 @@ class Choice {
     if (arguments.has("--reason") && reason_.empty()) throw Failure(exit_usage, "--reason must not be empty");
     is_own_ = !is_all_ && !names_drains;
     if (!is_own_) return;
-    own_ = session.whoami()["drain_owner"].text();
-    if (!arguments.has("SERVICE")) own_of_host_ = session.whoami()["host_drain_owner"].text();
+    own_ = default_owner(session, arguments);
+    if (selects_machines(arguments)) kind_ = own_.substr(0, own_.find(':') + 1);
   }
 
   bool is_own() const { return is_own_; }
+  bool is_callers(const Document& drain) const { return drain["owner"].is(is_own_ ? own_ : owner_); }
 
-  /// The query that lets the node choose the drains of this instance.
-  Admin::Query query(const Document& row = {}) const {
+  /// The query that lets the node choose the drains.
+  Admin::Query query() const {
     Admin::Query out;
     if (is_all_) out.emplace_back("all", "true");
     if (!reason_.empty()) out.emplace_back("reason", reason_);
-    if (!owner_.empty()) out.emplace_back("owner", owner_);
-    if (has_drain_of_host(row)) out.emplace_back("owner", own_of_host_);
+    if (!owner_.empty() || !kind_.empty()) out.emplace_back("owner", is_own_ ? own_ : owner_);
     return out;
   }
 
   /// The drains of this instance that the request is expected to end. The node has the last word.
   std::vector<Document> meant(const Document& row) const {
-    if (has_drain_of_host(row)) return {drain_of(row, own_of_host_)};
     if (is_own_ && drain_of(row, own_)) return {drain_of(row, own_)};
     std::vector<Document> drains = drains_of(row);
     std::erase_if(drains, [&](const Document& drain) { return !is_meant(drain); });
@@ -56,16 +54,16 @@ class Choice {
   }
 
  private:
-  bool has_drain_of_host(const Document& row) const { return !own_of_host_.empty() && drain_of(row, own_of_host_); }
-
   bool is_meant(const Document& drain) const {
+    const std::string owner = drain["owner"].text();
     // A caller without a token owns its drains by its address, and may have another by now.
-    if (is_own_) return !drain["owner"] || normal_address(drain["owner"].text());
-    return (owner_.empty() || drain["owner"].is(owner_)) && (reason_.empty() || drain["reason"].is(reason_));
+    if (is_own_) return owner.empty() || (owner.starts_with(kind_) && normal_address(owner.substr(kind_.size())));
+    return (owner_.empty() || owner == owner_) && (reason_.empty() || drain["reason"].is(reason_));
   }
 
   std::string owner_, reason_;
-  std::string own_, own_of_host_;  ///< the caller's default owners, as far as the selection means them
+  std::string own_;   ///< the caller's default owner for this selection
+  std::string kind_;  ///< how it begins, such as "host:". Empty for the drains of instances
   bool is_all_ = false, is_own_ = false;
 };
 
@@ -102,13 +100,14 @@ std::vector<std::string> drained_by_others(const std::vector<Document>& rows, co
   return out;
 }
 
-/// Says whose drains --all or --reason has ended.
-void report_ended_owners(const std::vector<Document>& rows, const Choice& choice, const Arguments& arguments) {
-  if (choice.is_own() || arguments.has("--owner")) return;
+/// Says whose drains have ended, apart from the caller's own.
+void report_ended_owners(const std::vector<Document>& rows, const Choice& choice, const Arguments& arguments,
+                         const std::set<std::string>& unchanged) {
   std::set<std::string> owners;
   for (const Document& row : rows)
     for (const Document& drain : choice.meant(row))
-      if (drain["owner"]) owners.insert(drain["owner"].text());
+      if (drain["owner"] && !choice.is_callers(drain) && !unchanged.contains(key_of(row)))
+        owners.insert(drain["owner"].text());
   if (owners.empty()) return;
   note(std::string(arguments.has("--dry-run") ? "this would end" : "this ended") +
        " the drains of these owners: " + joined(std::vector<std::string>(owners.begin(), owners.end())));
@@ -201,12 +200,12 @@ int run_undrain(const Arguments& arguments) {
   Session session(arguments);
   const Choice choice(session, arguments);
   const auto [rows, doubtful] = select_with_absent_drains(session, arguments, choice);
-  std::map<std::string, Document> by_key;
-  for (const Document& row : rows) by_key[key_of(row)] = row;
+  std::set<std::string> selected;
+  for (const Document& row : rows) selected.insert(key_of(row));
   std::set<std::string> unchanged;
   Batch batch{.participle = "undrained", .before = state_before};
   batch.write = [&](const std::string& service, const std::string& id) {
-    Admin::Query query = choice.query(by_key[service + "/" + id]);
+    Admin::Query query = choice.query();
     query.emplace_back("w", "2");
     auto response = session.admin().request(
         {.method = "DELETE", .path = Admin::instance_path(service, id) + "/drain", .query = std::move(query)});
@@ -219,7 +218,7 @@ int run_undrain(const Arguments& arguments) {
         "warning: a node is absent, and drains that only it knows may remain; check `muster instances --drained` when "
         "it is back");
     for (const Document& row : select_possibly_drained(session, arguments))
-      if (!by_key.contains(key_of(row))) batch.as_wanted.push_back(row);
+      if (!selected.contains(key_of(row))) batch.as_wanted.push_back(row);
   }
   plan_undrain(rows, choice, arguments, batch);
   const std::string mismatch = mismatch_of_reason(batch, arguments);
@@ -231,12 +230,13 @@ int run_undrain(const Arguments& arguments) {
   if (rows.empty() && batch.as_wanted.empty() && doubtful.empty() && hosts.empty())
     nothing_to_undrain(session, arguments);
   run_batch(session, arguments, batch);
-  if (batch.instances.empty() && !hosts.empty()) note("new instances get calls again at " + first_of(hosts));
+  if (batch.instances.empty() && !hosts.empty()) note("this ended the drain of new instances at " + first_of(hosts));
   if (!mismatch.empty()) throw Failure(exit_failed, "at this node, " + mismatch);
-  report_ended_owners(rows, choice, arguments);
+  report_ended_owners(rows, choice, arguments, unchanged);
   report_still_out(rows);
   if (const auto others = drained_by_others(rows, choice, unchanged); !others.empty()) {
-    const std::string text = "these stay drained by others: " + first_of(others) + "; --all ends their drains too";
+    const std::string text = "these stay drained by others: " + first_of(others) +
+                             "; --all ends their drains too, and --owner NAME those of one";
     const auto is_unchanged = [&](const Document& row) { return unchanged.contains(key_of(row)); };
     const bool has_ended_none = hosts.empty() && std::ranges::all_of(batch.instances, is_unchanged);
     if (choice.is_own() && has_ended_none) throw Failure(exit_failed, text);
@@ -257,8 +257,10 @@ Command undrain_command() {
       .summary = "End drains",
       .description =
           "It ends your own drains, and names the owners of those that stay. It exits with 1 if only others have "
-          "drained the instances, and refuses if your drains have different reasons. Your drain of a host ends only "
-          "by a selection without SERVICE. A status other than OUT_OF_SERVICE that was set through the Eureka API is "
+          "drained the instances, and refuses if your drains have different reasons. Your drains of instances, of "
+          "hosts and of zones are "
+          "apart, so select them in the way in which you drained them. A status other than OUT_OF_SERVICE that was set "
+          "through the Eureka API is "
           "ended only if you name the instance. It covers instances that are not registered now, by SERVICE, ID, "
           "--drained, --address and --host. It exits with 1 if it may have missed one of them.",
       .parameters = with_selection({{.name = "--all", .help = "End the drains of everybody"},

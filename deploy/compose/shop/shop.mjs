@@ -37,7 +37,7 @@ class Remembering extends HttpTransport {
 
 const { MUSTER_CA_FILE } = process.env; // the client applies it only to a transport that it creates itself
 const transport = new Remembering(MUSTER_CA_FILE ? { ca: readFileSync(MUSTER_CA_FILE) } : {});
-const client = new Client({ cacheDir: process.env.CACHE_DIR || null, pollMs: 1000, drainMs: 3000 }, { transport });
+const client = new Client({ pollMs: 1000, drainMs: 3000 }, { transport });
 client.on('warning', (warning) => console.error(`shop: ${warning.message}`));
 const nodes = new Nodes(transport, client.settings, process.env.NODE_NAMES?.split(',') ?? []);
 const callees = {

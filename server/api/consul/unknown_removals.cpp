@@ -61,7 +61,9 @@ bool is_hidden_from_other_hosts(const core::Entry& entry, bool for_removal, core
   // A program may register long before its port opens.
   constexpr core::WallMs start_ms = 120'000;
   const bool is_starting = entry.times.up_since_ms == 0 && now_ms - entry.times.registered_ms < start_ms;
-  return for_removal && (entry.visible != core::Status::down || is_starting);
+  const bool has_failed = entry.visible == core::Status::down || core::is_unreachable(entry.record) ||
+                          entry.record.registration->reported == core::Status::down;
+  return for_removal && (!has_failed || is_starting);
 }
 
 }  // namespace muster::api::consul

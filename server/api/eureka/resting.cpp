@@ -1,5 +1,7 @@
 #include "server/api/eureka/resting.hpp"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "server/api/eureka/entry_out.hpp"
@@ -19,7 +21,38 @@ bool is_weightless(const core::Entry& entry) {
   return model::unpack(bytes, payload) && core::current_weight(record, payload) == 0;
 }
 
+std::vector<std::string> vips_of(const core::Entry& entry) {
+  return core::vip_keys(model::unpacked(*entry.record.registration->payload));
+}
+
+/// Whether instances that are UP and have weight take the calls to the service, and to each of these VIP addresses.
+bool has_others(const core::ServiceView& view, const std::set<std::string>& weightless, std::vector<std::string> vips) {
+  for (const core::SegmentPtr& segment : view.segments) {
+    for (const core::EntryPtr& other : segment->entries) {
+      if (other->visible != core::Status::up || weightless.contains(other->id)) continue;
+      for (const std::string& vip : vips_of(*other)) std::erase(vips, vip);
+      if (vips.empty()) return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
+
+std::set<std::string> Resting::resting_of(const std::string& name, const Service& service) const {
+  const core::ServiceViewPtr view = registry_.service(name);
+  if (!view) return {};
+  std::set<std::string> out;
+  std::map<std::vector<std::string>, bool> by_vips;
+  for (const std::string& id : service.weightless) {
+    const core::EntryPtr entry = registry_.core().instance({name, id}).entry;
+    if (!entry) continue;
+    const auto [known, is_new] = by_vips.try_emplace(vips_of(*entry));
+    if (is_new) known->second = has_others(*view, service.weightless, known->first);
+    if (known->second) out.insert(id);
+  }
+  return out;
+}
 
 void Resting::note(const core::Entry& entry) {
   const bool weightless = is_weightless(entry);
@@ -45,20 +78,19 @@ void Resting::update() {
       for (const core::EntryPtr& entry : segment->entries) note(*entry);
   for (const std::string& name : std::exchange(changed_, {})) {
     Service& service = services_.at(name);
-    const core::ServiceViewPtr view = registry_.service(name);
-    const bool has_others =
-        view && view->counts[static_cast<std::size_t>(core::Status::up)] > service.weightless.size();
-    if (!std::exchange(service.is_new, false) && has_others != service.has_others) {
-      keys_are_old_ = true;
-      for (const std::string& id : service.weightless) registry_.drop_views_of({name, id});
-    }
-    service.has_others = has_others;
+    std::set<std::string> resting = resting_of(name, service);
+    std::vector<std::string> turned;
+    std::ranges::set_symmetric_difference(resting, service.resting, std::back_inserter(turned));
+    service.resting = std::move(resting);
+    keys_are_old_ = keys_are_old_ || !turned.empty();
+    if (std::exchange(service.is_new, false)) continue;
+    for (const std::string& id : turned)
+      if (service.weightless.contains(id)) registry_.drop_views_of({name, id});
   }
   if (!std::exchange(keys_are_old_, false)) return;
   auto keys = std::make_shared<std::set<core::Key>>();
   for (const auto& [name, service] : services_)
-    if (service.has_others)
-      for (const std::string& id : service.weightless) keys->insert({name, id});
+    for (const std::string& id : service.resting) keys->insert({name, id});
   keys_ = keys->empty() ? nullptr : std::move(keys);
 }
 

@@ -12,8 +12,8 @@ namespace muster::api::eureka {
 
 /// Finds the instances that *rest*: they are UP, but Eureka's readers see them as OUT_OF_SERVICE. The weight 0 stops
 /// the calls to an instance, and Eureka's callers know no weights. So an instance with that weight rests while another
-/// one of its service is UP and has weight. It gets no override, which its own client could take over. Lives on the
-/// loop.
+/// one of its service is UP and has weight, under each of its VIP addresses. It gets no override, which its own client
+/// could take over. Lives on the loop.
 class Resting final : Follower {
  public:
   explicit Resting(Registry& registry) : registry_(registry), following_(registry.subscribe(*this, nullptr)) {}
@@ -32,13 +32,14 @@ class Resting final : Follower {
  private:
   struct Service {
     std::set<std::string> weightless;  ///< ids
-    bool has_others = false;
-    bool is_new = true;  ///< nothing of it was encoded yet
+    std::set<std::string> resting;     ///< some of them
+    bool is_new = true;                ///< nothing of it was encoded yet
   };
 
   void on_changes(const std::vector<core::Change>& changes) override;
   void on_time() override {}
   void note(const core::Entry& entry);
+  std::set<std::string> resting_of(const std::string& name, const Service& service) const;
 
   Registry& registry_;
   bool has_looked_ = false;  ///< at the instances from before the start, which came without changes

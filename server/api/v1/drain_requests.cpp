@@ -9,6 +9,7 @@
 #include "proto/model/owner_name.hpp"
 #include "server/api/v1/single_parameters.hpp"
 #include "server/core/encoding/author.hpp"
+#include "server/core/encoding/default_owners.hpp"
 #include "server/core/encoding/drain_ledger.hpp"
 
 namespace muster::api::v1 {
@@ -32,8 +33,8 @@ core::SetOverride drain_command(muster::v1::Drain drain, std::string default_own
   return command;
 }
 
-std::optional<Problem> read_undrain(const Query& query, const std::string& default_owner, core::ClearOverride& out,
-                                    WriteOptions& options) {
+std::optional<Problem> read_undrain(const Query& query, const core::Caller& caller, std::string_view kind,
+                                    core::ClearOverride& out, WriteOptions& options) {
   static constexpr std::array<std::string_view, 4> names{"owner", "reason", "all", "w"};
   bool ends_all = false;
   for (const auto& [name, value] : query) {
@@ -56,15 +57,21 @@ std::optional<Problem> read_undrain(const Query& query, const std::string& defau
   }
   const bool chooses = !out.owner.empty() || !out.reason.empty();
   if (ends_all && chooses) return query_problem("all", "all cannot be combined with owner or reason.");
-  out.of_all_owners = ends_all || chooses;
+  const std::string_view named_kind = core::drain_kind_of(out.owner);
+  const bool names_own = named_kind != core::instance_drain_kind && out.reason.empty() &&
+                         out.owner == core::default_owner(caller.name(), named_kind);
+  out.of_all_owners = ends_all || (chooses && !names_own);
   out.is_owner_implied = !out.of_all_owners;
-  if (out.is_owner_implied) out.owner = default_owner;
+  if (!ends_all && !chooses) out.owner = core::default_owner(caller.name(), kind);
   return std::nullopt;
 }
 
 std::optional<Problem> problem_of_other_drains(const core::Node& node, const core::Key& key, bool may_read) {
   core::EntryPtr entry = node.instance(key).entry;
   if (!entry) entry = node.orphaned(key);
+  if (core::DrainedMachine::of(key))
+    for (const core::EntryPtr& host : node.host_drains())
+      if (host->id == key.id) entry = host;
   if (!entry) return std::nullopt;
   std::string owners;
   for (const auto& [owner, set] : core::overrides_by_owner(entry->record)) {

@@ -18,9 +18,10 @@ namespace muster::api::v1 {
 core::SetOverride drain_command(muster::v1::Drain drain, std::string default_owner, const core::Caller& caller,
                                 const Access& access);
 
-/// Reads `owner`, `reason`, `all` and `w`. If the query chooses no drains, `out` ends those of `default_owner`.
-std::optional<Problem> read_undrain(const Query& query, const std::string& default_owner, core::ClearOverride& out,
-                                    WriteOptions& options);
+/// Reads `owner`, `reason`, `all` and `w`. If the query chooses no drains, `out` ends the caller's own of this `kind`.
+/// A query that names only the caller's default owner for hosts or zones means its own drains of that kind.
+std::optional<Problem> read_undrain(const Query& query, const core::Caller& caller, std::string_view kind,
+                                    core::ClearOverride& out, WriteOptions& options);
 
 /// Returns the problem of an undrain that has ended nothing, if the drains of others keep the instance out of service.
 std::optional<Problem> problem_of_other_drains(const core::Node& node, const core::Key& key, bool may_read);

@@ -193,17 +193,9 @@ Problem not_ready_problem() {
               "GET /readyz shows when it is ready.");
 }
 
-std::optional<Problem> owned_drain_problem(const core::Outcome& outcome) {
-  if (outcome.result == core::Result::limit_reached && outcome.limit.empty())
-    return make(409, "too-many-owners", "Too many owners have drained this instance",
-                "At most " + std::to_string(core::drain_owners_max) +
-                    " owners can drain an instance at a time. End one of their drains first.");
-  return outcome_problem(outcome);
-}
-
 Problem drained_by_others(const std::string& owners) {
-  return make(409, "drained-by-others", "Others have drained this instance",
-              "You have no drain on this instance, and it stays drained" + (owners.empty() ? "" : " by: " + owners) +
+  return make(409, "drained-by-others", "Others have drained it",
+              "You have no drain here, and it stays drained" + (owners.empty() ? "" : " by: " + owners) +
                   ". To end their drains too, add all=true, or --all in the CLI.");
 }
 
@@ -254,6 +246,10 @@ std::optional<Problem> outcome_problem(const core::Outcome& outcome) {
     case Result::check_refused:
       return check_problem(outcome);
     case Result::limit_reached: {
+      if (outcome.limit.empty())
+        return make(409, "too-many-owners", "Too many owners have drained this instance",
+                    "At most " + std::to_string(core::drain_owners_max) +
+                        " owners can drain an instance at a time. End one of their drains first.");
       Problem problem =
           make(507, "limit-reached", "A limit of this node is reached",
                "The node stores no more of these. An operator can raise " + outcome.limit + " in its configuration.");

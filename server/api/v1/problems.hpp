@@ -47,8 +47,6 @@ Problem not_ready_problem();
 
 /// Returns the error for a command that failed, or none if it succeeded.
 std::optional<Problem> outcome_problem(const core::Outcome& outcome);
-/// The same for a drain with an owner.
-std::optional<Problem> owned_drain_problem(const core::Outcome& outcome);
 /// An undrain has ended nothing. `owners` lists those of the drains that stay, or is empty.
 Problem drained_by_others(const std::string& owners);
 /// The same as outcome_problem(), for a registration that takes only spare room.

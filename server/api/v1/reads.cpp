@@ -101,7 +101,8 @@ void Reads::whoami(const ExchangePtr& exchange) {
   out.close_array();
   out.boolean("patterns_by_parts", true);
   out.text("drain_owner", core::default_owner(caller.name()));
-  out.text("host_drain_owner", core::default_owner_of_host(caller.identity));
+  out.text("host_drain_owner", core::default_owner(caller.name(), core::host_drain_kind));
+  out.text("zone_drain_owner", core::default_owner(caller.name(), core::zone_drain_kind));
   if (standing.limits.expires_ms) out.time("expires_at", *standing.limits.expires_ms);
   if (!standing.limits.networks.empty()) {
     out.key("networks").open_array();

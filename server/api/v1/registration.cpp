@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <format>
 #include <stdexcept>
-#include <utility>
 
 #include "server/api/common/check_refusal.hpp"
 #include "server/api/common/conflict.hpp"

@@ -1,6 +1,7 @@
 #include "server/api/v1/writes.hpp"
 
 #include <algorithm>
+#include <concepts>
 #include <ranges>
 #include <utility>
 #include <variant>
@@ -231,9 +232,8 @@ void Writes::renew_many(const ExchangePtr& exchange) {
 }
 
 void Writes::run(const ExchangePtr& exchange, core::Command command, WriteOptions options) {
-  const auto problem_of = std::holds_alternative<core::SetOverride>(command) ? owned_drain_problem : outcome_problem;
-  auto done = [this, exchange, options, problem_of](core::Outcome outcome) {
-    if (const auto problem = problem_of(outcome)) return refuse(*exchange, *problem);
+  auto done = [this, exchange, options](core::Outcome outcome) {
+    if (const auto problem = outcome_problem(outcome)) return refuse(*exchange, *problem);
     exchange->respond(instance_response(exchange->request, 200, outcome, registry_.wall_ms(), options, {}));
   };
   registry_.execute(exchange->request.caller, std::move(command), options.w == 2, std::move(done));
@@ -307,8 +307,8 @@ void Writes::drain(const ExchangePtr& exchange) {
 void Writes::undrain(const ExchangePtr& exchange) {
   core::ClearOverride command{.key = exchange->key};
   WriteOptions options;
-  const std::string own = core::default_owner(exchange->request.caller->name());
-  if (const auto problem = read_undrain(exchange->target.query, own, command, options))
+  if (const auto problem =
+          read_undrain(exchange->target.query, *exchange->request.caller, core::instance_drain_kind, command, options))
     return refuse(*exchange, *problem);
   if (!command.is_owner_implied) return run(exchange, std::move(command), options);
   auto done = [this, exchange, options](const core::Outcome& outcome) {
@@ -330,7 +330,8 @@ void Writes::drain_hosts(const ExchangePtr& exchange) {
   if (!problem) problem = read_write_options(selection.others, /*with_incarnation=*/false, options);
   if (!problem) problem = selection.machines_to_drain(registry_.core(), machines);
   if (problem) return refuse(*exchange, *problem);
-  if (const auto command = read_drain(*exchange, core::default_owner_of_host(exchange->request.caller->identity)))
+  if (const auto command =
+          read_drain(*exchange, core::default_owner(exchange->request.caller->name(), core::host_drain_kind)))
     run_for_hosts(exchange, *command, std::move(machines), options);
 }
 
@@ -339,9 +340,9 @@ void Writes::undrain_hosts(const ExchangePtr& exchange) {
   HostSelection selection;
   WriteOptions options;
   core::ClearOverride command;
-  const std::string own = core::default_owner_of_host(exchange->request.caller->identity);
   auto problem = HostSelection::read(exchange->target.query, selection);
-  if (!problem) problem = read_undrain(selection.others, own, command, options);
+  if (!problem)
+    problem = read_undrain(selection.others, *exchange->request.caller, core::host_drain_kind, command, options);
   if (problem) return refuse(*exchange, *problem);
   run_for_hosts(exchange, command, selection.drained_machines(registry_.core()), options);
 }
@@ -354,13 +355,20 @@ void Writes::run_for_hosts(const ExchangePtr& exchange, Command command, std::ve
     command.key = machine.key();
     registry_.execute(exchange->request.caller, command, options.w == 2, batch.one_more());
   }
-  batch.close([exchange, machines = std::move(machines)](const std::vector<core::Outcome>& outcomes) {
+  bool ends_own = false;
+  if constexpr (std::same_as<Command, core::ClearOverride>) ends_own = command.is_owner_implied;
+  batch.close([this, exchange, ends_own, machines = std::move(machines)](const std::vector<core::Outcome>& outcomes) {
+    if (ends_own && !machines.empty() && !std::ranges::contains(outcomes, core::Result::ok, &core::Outcome::result)) {
+      if (const auto problem =
+              problem_of_other_drains(registry_.core(), machines.front().key(), exchange->request.may_read))
+        return refuse(*exchange, *problem);
+    }
     Response response;
     response.content_type = json_type;
     muster::v1::JsonWriter out(response.text);
     out.open_object().key("hosts").open_array();
     for (const auto& [machine, outcome] : std::views::zip(machines, outcomes)) {
-      if (const auto problem = owned_drain_problem(outcome)) return refuse(*exchange, *problem);
+      if (const auto problem = outcome_problem(outcome)) return refuse(*exchange, *problem);
       if (outcome.result != core::Result::ok) continue;
       out.open_object().text("address", machine.address).text_or_null("host_name", machine.name).close_object();
     }

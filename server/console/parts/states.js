@@ -125,7 +125,7 @@ export function whySentence(instance, { cause, since, by }) {
       return [by && !instance.check ? 'It crashed' : 'It went down', since && [' at ', moment(since)], ': ',
         stopped(instance.unreachable?.reason ?? 'no reason given')];
     case 'idle_reserve':
-      return ['It is a reserve, which gets calls only while no preferred instance works.'];
+      return ['It is a reserve, which gets calls only while too few preferred instances work.'];
     case 'check_pending':
       return ['Its check has had no result yet.'];
     case 'suspected':

@@ -83,6 +83,8 @@ FailedMajorities::Size FailedMajorities::size_of(const Service& service) const {
     if (!record.registration || !record.tombstone || record.tombstone->cause() == Cause::cancelled) return;
     const bool is_archived = records_.find(entry->key())->archived;
     if (is_archived || rank_of(record) != Rank::own) return;
+    // It was drained when it left, if its drain has ended since.
+    if (record.override_ && record.override_->version > record.tombstone->evicted) return;
     Entry evicted = *entry;
     read_times(record, evicted.times);  // a record from a peer or a snapshot comes without them
     times.add(evicted, failure_ms_of_evicted(record, now_ms));

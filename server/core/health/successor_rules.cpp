@@ -28,12 +28,23 @@ WallMs service_appeared_ms_of(const Record& record) {
   return field::service_appeared.in(record).value.value_or(appeared_ms(record));
 }
 
+/// Whether the older instance had not begun to work when the newer one came. A process may register all its names
+/// before it opens its port, and then their checks fail together.
+bool was_starting(const Entry& older, const Failure& failure, WallMs newer_ms) {
+  constexpr WallMs between_names_ms = 3000, slack_ms = 100;
+  const WallMs up_ms = older.times.up_since_ms, heard_ms = last_heard_ms(older.record);
+  if (up_ms == 0 || up_ms > newer_ms) return true;
+  // A failure begins at the last pass, or else at the last registration.
+  const bool has_passed_since = up_ms > heard_ms || failure.began_ms > heard_ms + slack_ms;
+  return !has_passed_since && newer_ms <= heard_ms + between_names_ms;
+}
+
 bool follows_failed_check(const Entry& newer, const Entry& older) {
   const std::optional<Failure> failure = last_failure(older.record);
   if (!failure || !is_checked(newer.record)) return false;
   const bool is_same_service = *newer.service == *older.service;
   const WallMs newer_ms = is_same_service ? appeared_ms(newer.record) : service_appeared_ms_of(newer.record);
-  return newer_ms >= failure->began_ms &&
+  return newer_ms >= failure->began_ms && (is_same_service || !was_starting(older, *failure, newer_ms)) &&
          (failure->ended_ms == 0 || newer_ms <= failure->ended_ms + time_to_register_ms) &&
          send_same_requests(check_target_of(*newer.record.registration->payload),
                             check_target_of(*older.record.registration->payload));

@@ -71,20 +71,24 @@ bool is_small_drain(const SetOverride& command, const Record& record) {
 /// Nothing tells whose a drain is that an anonymous caller has set from another address, or that 0.7.0 has stored
 /// without an owner. An override to UP is no drain, so any caller may end it. But a status or a maintenance that keeps
 /// calls away belongs to the API that has set it.
-bool may_be_callers_drain(const std::string& owner, const Override& set) {
-  if (!owner.empty()) return is_anonymous_owner(owner);
+bool may_be_callers_drain(const std::string& caller, const std::string& owner, const Override& set) {
+  if (!owner.empty()) return is_anonymous_owner(owner) && drain_kind_of(owner) == drain_kind_of(caller);
   return set.value == Status::up || (!set.ends_with_cancel && purpose_of(set) == Purpose::other);
 }
 
-/// Returns the owners of such drains, unless `caller` has a drain of its own. Those that were already there when it
-/// last drained or undrained the instance belong to another procedure.
+/// Returns the owners of the drains that may be the caller's. If it has one under its own name, the others count only
+/// with the same reason, as after a retry from another address. Otherwise those that were already there when it last
+/// drained or undrained the instance belong to another procedure.
 std::vector<std::string> owners_that_may_be(const std::string& caller, const Record& record) {
   const OverridesByOwner all = overrides_by_owner(record);
-  if (all.contains(caller)) return {};
+  const auto own = all.find(caller);
   const Version last_own = DrainLedger::of(record).writes[caller].version;
+  const auto is_of_procedure = [&](const Override& set) {
+    return own == all.end() ? first_set(set) > last_own : !set.reason.empty() && set.reason == own->second.reason;
+  };
   std::vector<std::string> out;
   for (const auto& [owner, set] : all)
-    if (may_be_callers_drain(owner, set) && first_set(set) > last_own) out.push_back(owner);
+    if (owner == caller || (may_be_callers_drain(caller, owner, set) && is_of_procedure(set))) out.push_back(owner);
   return out;
 }
 
@@ -508,7 +512,7 @@ Outcome Commands::end_drain_of_owner(Slot& slot, const ClearOverride& command) {
     return answer(Result::unchanged, slot);
   if (!all.contains(command.owner) && !budget_.has_room_for_ends(slot, 1, is_peer_missing()))
     return answer_without_remembering(slot);
-  const bool changed = overrides_.put(slot, {.by = records_.by()}, command.owner);
+  const bool changed = overrides_.put(slot, {.by = records_.by()}, command.owner) && all.contains(command.owner);
   lifecycle_.keep_end_of_override(slot);
   return answer(changed ? Result::ok : Result::unchanged, slot);
 }

@@ -19,6 +19,12 @@ std::string machine_name_of(const Record& record) {
   return model::parse_ip_address(name) ? std::string() : model::to_lower(name);
 }
 
+/// One program may register the short name of a machine, and another its full name. An empty name may be of any
+/// machine.
+bool may_be_same_machine(const std::string& a, const std::string& b) {
+  return a.empty() || b.empty() || (a + '.').starts_with(b + '.') || (b + '.').starts_with(a + '.');
+}
+
 /// Whether an instance needs this copy. `present` is the last write of the same owner to the instance.
 bool needs_copy(const Override& present, const Override& copy) {
   if (present.value) return is_drain_from_host(present) && present.ends < copy.ends;
@@ -41,8 +47,7 @@ OverridesByOwner HostDrains::drains_of_host(const Record& record) const {
   OverridesByOwner out;
   const Key first = DrainedMachine{model::to_string(*address)}.key();
   for (auto host = hosts.lower_bound(first); host != hosts.end() && host->first.id.starts_with(first.id); ++host) {
-    const std::string drained_name = host->first.id.substr(first.id.size()), name = machine_name_of(record);
-    if (!drained_name.empty() && !name.empty() && drained_name != name) continue;
+    if (!may_be_same_machine(host->first.id.substr(first.id.size()), machine_name_of(record))) continue;
     for (const auto& [owner, drain] : overrides_by_owner(host->second->entry->record))
       if (!owner.empty() && out[owner].version < drain.version) out[owner] = drain;
   }

@@ -217,7 +217,7 @@ class Writing(WithNode):
         self.node.delete(path("late", "l1"))
         register(self.node, "named", "n1", address="10.0.5.2", host_name="moved")
         self.assertIn("late l1", self.muster("undrain", "--host", "moved", code=1).stderr)
-        self.muster("undrain", "late", "l1", "--owner", "host")
+        self.muster("undrain", "late", "l1", "--owner", "host:127.0.0.1")
         self.muster("undrain", "--host", "moved")
 
     def test_a_host_is_drained_and_undrained_in_one_step(self):

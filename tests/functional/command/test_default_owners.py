@@ -56,8 +56,11 @@ class WithTokens(Drains):
         self.assertEqual(self.owners(), ["host:operator", "operator", "pipeline"])
         self.assertIn("orders o1 (host:operator, operator)", self.run_as("pipeline", "undrain", "orders").stderr)
         self.assertIn("--all", self.run_as("pipeline", "undrain", "orders", "o1", code=1).stderr)
-        self.run_as("pipeline", "undrain", *HOST, code=1)
+        self.assertNotIn("ended", self.run_as("pipeline", "undrain", *HOST, code=1).stderr)
+        headers = {"Authorization": "Bearer " + token_of("pipeline")}
+        self.assertEqual(self.node.delete("/v1/hosts/drain?address=10.0.0.7", headers=headers).status, 409)
         self.run_as("operator", "undrain", *HOST)
+        self.run_as("operator", "undrain", *HOST, code=1)
         self.assertEqual(self.owners(), ["operator"])
         self.assertIn("owners: operator", self.run_as("pipeline", "undrain", "orders", "o1", "--all").stderr)
         self.assertEqual(self.owners(), [])
@@ -82,9 +85,9 @@ class WithoutTokens(Drains):
     def setUp(self):
         self.start_node(writes.CONFIG)
 
-    def ask_from(self, source, method, body=None):
+    def ask_from(self, source, method, body=None, target=None):
         with closing(http.client.HTTPConnection("127.0.0.1", self.node.port, source_address=(source, 0))) as to_node:
-            to_node.request(method, path("orders", "o1") + "/drain", json.dumps(body) if body else None)
+            to_node.request(method, target or path("orders", "o1") + "/drain", json.dumps(body) if body else None)
             return to_node.getresponse().status
 
     def test_a_pipeline_at_another_address_ends_only_its_own_drain(self):
@@ -98,6 +101,47 @@ class WithoutTokens(Drains):
             self.assertEqual(self.ask_from("127.0.0.2", "PUT", {"reason": "from the console"}), 200)
             self.muster("undrain", "orders", "o1")
             self.assertEqual(self.owners(), [])
+
+    def test_a_job_that_is_retried_at_another_address_ends_both_its_drains(self):
+        for source in "127.0.0.2", "127.0.0.3":
+            self.assertEqual(self.ask_from(source, "PUT", {"reason": "deploy 42"}), 200)
+        self.assertEqual(self.ask_from("127.0.0.3", "DELETE"), 200)
+        self.assertEqual(self.owners(), [])
+
+    def test_a_second_drain_of_a_host_keeps_the_first(self):
+        self.muster("drain", *HOST, "--reason", "disk")
+        self.assertIn("--replace", self.muster("drain", *HOST, "--reason", "patch", "--for", "1m").stderr)
+        register(self.node, "orders", "o3", address="10.0.0.7")
+        self.assertEqual([self.node.get(path("orders", name)).json()["override"]["reason"] for name in ("o1", "o3")],
+                         ["disk", "disk"])
+
+    def test_all_ends_the_drain_of_a_host_whatever_selects_its_instances(self):
+        self.muster("drain", *HOST, "--reason", "disk")
+        self.muster("undrain", "--status", "OUT_OF_SERVICE", "--all")
+        register(self.node, "orders", "o3", address="10.0.0.7")
+        self.assertEqual([self.owners(), self.owners("o3")], [[], []])
+
+    def test_a_short_drain_of_a_host_or_its_zone_leaves_a_long_one(self):
+        register(self.node, "orders", "o1", address="10.0.0.7", zone="a")
+        self.assertEqual(self.ask_from("127.0.0.2", "PUT", {"reason": "disk"}, "/v1/hosts/drain?address=10.0.0.7"), 200)
+        for selection in HOST, ("--zone", "a"):
+            self.muster("drain", *selection, "--reason", "patch", "--for", "1m")
+            self.muster("undrain", *selection)
+            self.muster("undrain", *selection, code=1)
+            self.assertEqual(self.owners(), ["host:127.0.0.2"])
+
+    def test_a_caller_ends_the_drain_of_a_host_from_another_address(self):
+        self.assertEqual(self.ask_from("127.0.0.2", "PUT", {"reason": "disk"}, "/v1/hosts/drain?address=10.0.0.7"), 200)
+        self.assertIn("owners: host:127.0.0.2", self.muster("undrain", *HOST).stderr)
+        register(self.node, "orders", "o3", address="10.0.0.7")
+        self.assertEqual([self.owners(), self.owners("o3")], [[], []])
+
+    def test_an_address_without_instances_is_drained_only_by_force(self):
+        words = ("drain", "--address", "10.0.0.9", "--reason", "crashed", "--for", "1h")
+        self.assertIn("--force", self.muster(*words, code=1).stderr)
+        self.muster(*words, "--force")
+        register(self.node, "orders", "o3", address="10.0.0.9")
+        self.assertEqual(self.owners("o3"), ["host:127.0.0.1"])
 
     def test_what_another_api_has_set_needs_all(self):
         apis = {"eureka": (writes.eureka_lease, writes.SET_STATUS), "consul": (writes.SERVICE, writes.MAINTENANCE),
@@ -126,7 +170,7 @@ class WithoutTokens(Drains):
                 self.node.crash()
                 self.node.restart()
                 register(self.node, "orders", "o3", address="10.0.0.7", host_name="web-1")
-                self.assertEqual(self.owners("o3"), ["host"])
+                self.assertEqual(self.owners("o3"), ["host:127.0.0.1"])
                 self.soon(lambda: self.assertIn("new instances: orders o3", self.muster("status").stdout))
                 self.muster("undrain", *selection)
                 self.assertEqual(self.owners("o3"), [])

@@ -88,7 +88,8 @@ class ThreeNodes(unittest.TestCase):
         self.assertEqual(self.nodes[0].get("/v1/whoami").json(),
                          {"access_control": False, "identity": None, "authenticated_by": None, "address": "127.0.0.1",
                           "roles": ["read", "operate", "register:*"], "patterns_by_parts": True,
-                          "drain_owner": "127.0.0.1", "host_drain_owner": "host"})
+                          "drain_owner": "127.0.0.1", "host_drain_owner": "host:127.0.0.1",
+                          "zone_drain_owner": "zone:127.0.0.1"})
 
 
 class AfterAKill(unittest.TestCase):

@@ -268,28 +268,28 @@ class Audit(SecuredTest):
         os.mkfifo(self.audit_file)
         pipe = os.open(self.audit_file, os.O_RDWR | os.O_NONBLOCK)
         self.addCleanup(os.close, pipe)
-        with self.start("[v1]\nreason_bytes = 65536\n").connect() as connection:
-            for _ in range(3):  # more than the pipe holds
-                connection.exchange("PUT", INSTANCE + "/drain", body={"reason": "x" * 65000})
+        with self.start("").connect() as connection:
+            for _ in range(200):  # more than the pipe holds
+                connection.exchange("PUT", INSTANCE + "/drain", body={"reason": "x" * 1024})
         self.node.signal(signal.SIGTERM)
         self.assertRaises(subprocess.TimeoutExpired, self.node.wait, 2)  # destructors get only one second
         text = b""
-        while text.count(b"\n") < 3 and select.select([pipe], [], [], SOON_S)[0]:
+        while text.count(b"\n") < 200 and select.select([pipe], [], [], SOON_S)[0]:
             text += os.read(pipe, 1 << 20)
-        self.assertEqual((text.count(b"\n"), self.node.wait()), (3, 0))
+        self.assertEqual((text.count(b"\n"), self.node.wait()), (200, 0))
 
     def test_lines_above_the_limit_are_counted(self):
         self.audit_file.symlink_to("/dev/full")
-        with self.start("[v1]\nreason_bytes = 65536\n").connect() as connection:
-            for _ in range(600):
-                connection.exchange("PUT", INSTANCE + "/drain", body={"reason": "x" * 65000})
+        with self.start("").connect() as connection:
+            for _ in range(30_000):
+                connection.exchange("PUT", INSTANCE + "/drain", body={"reason": "x" * 1024})
         dropped = self.metric("muster_audit_dropped_total")
         self.audit_file.unlink()
         self.node.stop()
         lines = self.audit()
         self.assertGreater(dropped, 0)
         self.assertEqual(sum(line["lines"] for line in lines if line["event"] == "gap"), dropped)
-        self.assertEqual(sum(line["event"] == "allowed" for line in lines), 600 - dropped)
+        self.assertEqual(sum(line["event"] == "allowed" for line in lines), 30_000 - dropped)
 
     def test_refusals_above_6000_a_minute_are_only_counted(self):
         node = self.start("[access]\nfailures_per_minute = 1000000\n")

@@ -89,7 +89,6 @@ def spring_with_eureka(folder, host, service, nodes):
 
 
 def spring_with_consul(folder, host, service, nodes):
-    """Without `query-passing`, Spring also calls instances whose checks fail, with any registry."""
     settings = f"host={nodes[0].host}", f"port={nodes[0].consul_port}", "discovery.query-passing=true"
     return Spring(folder, host, service, "consul-5", *(f"--spring.cloud.consul.{one}" for one in settings))
 

@@ -92,6 +92,8 @@ TEST_CASE_METHOD(HostFleet, "host drain: another machine that gets the address i
   REQUIRE(cluster.node(0).host_name_at(address) == "web-1");
   drain_host(0, 1h, "web-1");
   CHECK(start(1, "rebooted", address, "WEB-1") == core::Status::out_of_service);
+  CHECK(start(1, "full name", address, "web-1.example.com") == core::Status::out_of_service);
+  CHECK(start(1, "longer name", address, "web-10") == core::Status::up);
   CHECK(start(1, "nameless") == core::Status::out_of_service);
   CHECK(start(1, "heir", address, "web-2") == core::Status::up);
   CHECK(start(1, "muster-sync.pods.10.0.0.7:80") == core::Status::up);

@@ -246,6 +246,20 @@ TEST_CASE("successors: a process with two names keeps both if it restarts with a
   }
 }
 
+TEST_CASE("successors: a process that registers two names before it opens its port keeps both") {
+  SharedPort port(GENERATE(1u, 3u), /*hides=*/true);
+  port.cluster.run_for(10min);
+  port.cluster.machine(0).ask(core::Cancel{old_key});
+  port.see(CheckOutcome::refused);
+  port.add({old_key});
+  port.cluster.run_for(2s);
+  REQUIRE(port.old_at(0).entry->visible == Status::down);
+  port.add({new_key});
+  port.cluster.run_for(20s);
+  port.see(CheckOutcome::passed);
+  port.expect(Status::up, "");
+}
+
 TEST_CASE("successors: a successor that deregisters and restarts does not bring the dead instance back") {
   SharedPort port(GENERATE(1u, 3u), /*hides=*/true);
   port.cluster.run_for(10min);

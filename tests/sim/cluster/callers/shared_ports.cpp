@@ -20,6 +20,7 @@ constexpr Time lone_start = 30s;
 struct Server {
   std::size_t number = 0;
   std::vector<std::size_t> names = {};  ///< the latest instance for each of the first Group::names
+  bool gains_name = false;              ///< during an outage or soon after it
 };
 
 /// Equal servers.
@@ -98,6 +99,7 @@ class Script {
     if (server.names.size() == group.names.size() || !random_.permille(600)) return;
     const Time at = random_.permille(400) ? from + up_to(length) : from + length + up_to(site_.interval() * 2);
     server.names.push_back(start_name(server, group.names[server.names.size()], at));
+    server.gains_name = true;
   }
 
   /// Unless a third party has registered it, the instance may deregister first, and may return with a new id.
@@ -260,9 +262,14 @@ Time settling_time(const Site& site, const std::vector<Group>& groups) {
 
 Miss explain_miss(Site& site, const std::vector<Group>& groups, std::size_t instance) {
   Miss miss{instance};
-  for (const Group& group : groups)
-    for (const Server& server : group.servers)
-      if (server.number == site.instances()[instance].server().host().number) miss.set_up = group.set_up;
+  bool has_gained_name = false;
+  for (const Group& group : groups) {
+    for (const Server& server : group.servers) {
+      if (server.number != site.instances()[instance].server().host().number) continue;
+      miss.set_up = group.set_up;
+      has_gained_name = server.gains_name;
+    }
+  }
   const core::Key key{site.instances()[instance].options().service, std::to_string(instance)};
   for (std::size_t node = 0; node < site.nodes().size(); ++node) {
     const core::InstanceState state =
@@ -273,6 +280,7 @@ Miss explain_miss(Site& site, const std::vector<Group>& groups, std::size_t inst
       miss.reasons.emplace(state.evidence ? to_string(*state.evidence) : "no_evidence");
   }
   if (miss.reasons.empty()) miss.reasons.emplace("up_at_all_nodes");
+  miss.looks_like_reuse = has_gained_name && miss.reasons == std::set<std::string>{"succeeded"};
   return miss;
 }
 
@@ -313,6 +321,7 @@ SharedPortsResult run_shared_ports(std::uint64_t seed, std::ostream* story) {
     for (std::size_t i = 0; i < earlier.size(); ++i)
       if (judge.missed()[i] && !earlier[i]) result.misses.push_back(explain_miss(site, groups, i));
   }
+  result.looks_like_reuse = std::erase_if(result.misses, [](const Miss& miss) { return miss.looks_like_reuse; }) > 0;
   if (story) tell_changes(site, began, *story);
   return result;
 }
@@ -320,10 +329,11 @@ SharedPortsResult run_shared_ports(std::uint64_t seed, std::ostream* story) {
 bool print_shared_ports(std::ostream& out, std::uint64_t seeds) {
   std::map<std::string, std::uint64_t> drawn_in;
   std::map<std::string, std::set<std::uint64_t>> by_set_up, by_reason;
-  std::uint64_t failed = 0;
+  std::uint64_t failed = 0, like_reuse = 0;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     const SharedPortsResult result = run_shared_ports(seed);
     for (const SetUp set_up : result.set_ups) ++drawn_in[std::string(to_string(set_up))];
+    if (result.looks_like_reuse) ++like_reuse;
     if (result.misses.empty()) continue;
     ++failed;
     out << "seed " << seed << '\n' << result.describe();
@@ -335,6 +345,7 @@ bool print_shared_ports(std::ostream& out, std::uint64_t seeds) {
   for (const auto& [set_up, count] : drawn_in)
     out << set_up << ": " << by_set_up[set_up].size() << " of " << count << " seeds fail\n";
   for (const auto& [reason, failing] : by_reason) out << "reason " << reason << ": " << failing.size() << " seeds\n";
+  out << "a new name was taken for a reused address: " << like_reuse << " seeds\n";
   out << "in all: " << failed << " of " << seeds << " seeds fail\n";
   return failed == 0;
 }

@@ -16,12 +16,16 @@ namespace muster::sim::callers {
 struct Miss {
   std::size_t instance = 0;
   std::optional<SetUp> set_up = {};    ///< empty if it has a port of its own
-  std::set<std::string> reasons = {};  ///< what the nodes said that hid it then; no part of the verdict
+  std::set<std::string> reasons = {};  ///< what the nodes said that hid it then
+  /// Its process gained a name around an outage, and the nodes took that for a successor. They see just the same when
+  /// another program gets the address, so this is the known error of that guess.
+  bool looks_like_reuse = false;
 };
 
 struct SharedPortsResult {
-  std::vector<SetUp> set_ups;  ///< those that the seed has drawn
-  std::vector<Miss> misses;
+  std::vector<SetUp> set_ups;     ///< those that the seed has drawn
+  std::vector<Miss> misses;       ///< without those that look like a reused address
+  bool looks_like_reuse = false;  ///< whether there were such
 
   /// A line for each miss.
   std::string describe() const;

@@ -500,7 +500,7 @@ TEST_CASE("durable: a node that was away for a month brings back nothing that it
   for (Machine* each : {&all.a, &all.b, &all.c}) each->clock().step_wall(30 * 24h);
   all.a.start();
   all.b.start();
-  all.cluster.run_for(15min);
+  all.cluster.run_for(20min);
   REQUIRE(all.a.node().removed_ms(key("db")) == 0);
   const bool starts_alone = GENERATE(false, true);
   CAPTURE(has_snapshot, starts_alone);

@@ -153,8 +153,7 @@ List Model::list_for(const Listing& listing, Api api, const std::string& service
   List out, resting;
   for (const auto& [key, listed] : listing) {
     if (listed.status != "UP" || (!service.empty() && listed.target.service != service)) continue;
-    const bool hides_zero =
-        api == Api::consul || api == Api::dns || (api == Api::eureka && records_.at(key).instance.api == Api::nacos);
+    const bool hides_zero = api == Api::consul || api == Api::dns || api == Api::eureka;
     (hides_zero && listed.target.weight == 0 ? resting : out).insert(listed.target);
   }
   std::erase_if(resting,

@@ -41,6 +41,26 @@ TEST_CASE("an instance with the weight 0 is out of service while another one is 
   shows(false, "DOWN_1_UP_1_");
 }
 
+TEST_CASE("an instance with the weight 0 keeps the calls to a VIP address that no other has") {
+  EurekaServer server;
+  const auto add = [&](const std::string& id, const std::string& vips, const std::string& weight) {
+    model::Instance instance;
+    instance.native = true;
+    instance.address = instance.host_name = "10.0.0.5";
+    instance.vip_address = vips;
+    instance.metadata = {{"weight", weight}};
+    server.registry.run(core::Register{{"orders", id}, model::pack(instance)});
+  };
+  const auto rests = [&] {
+    return server.send("GET", "/eureka/vips/admin", json_accept).body.contains(R"("status":"OUT_OF_SERVICE")");
+  };
+  add("a", "admin", "0");
+  add("b", "orders", "1");
+  CHECK_FALSE(rests());
+  add("c", "orders,ADMIN", "1");
+  CHECK(rests());
+}
+
 TEST_CASE("deltas alone keep a reader right while instances begin and cease to rest") {
   core::Settings settings = NodeRegistry::default_settings();
   settings.change_retention = std::chrono::seconds(2);

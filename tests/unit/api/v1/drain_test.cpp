@@ -22,7 +22,9 @@ TEST_CASE("a drain shows OUT_OF_SERVICE with its author and reason, and can be u
   CHECK(json_of(drained)["status"] == "OUT_OF_SERVICE");
   CHECK(json_of(drained)["reported_status"] == "UP");
   CHECK(json_of(drained)["override"] ==
-        Json::parse(R"({"value": "OUT_OF_SERVICE", "reason": "new kernel", "by": "ann", "until": null})"));
+        Json::parse(R"({"value": "OUT_OF_SERVICE", "reason": "new kernel", "by": "ann", "until": null,
+                        "drains": [{"owner": "192.0.2.10", "value": "OUT_OF_SERVICE", "reason": "new kernel",
+                                    "by": "ann", "until": null}]})"));
   fixture.put(path, "{}");
   CHECK(json_of(fixture.get(path))["status"] == "OUT_OF_SERVICE");
   const Answer undrained = fixture.call("DELETE", path + "/drain");
@@ -31,12 +33,13 @@ TEST_CASE("a drain shows OUT_OF_SERVICE with its author and reason, and can be u
   CHECK(json_of(undrained)["override"].is_null());
 }
 
-TEST_CASE("enabling ends a drain, and outlasts the reports of an instance that says OUT_OF_SERVICE") {
+TEST_CASE("enabling ends no drain, and outlasts the reports of an instance that says OUT_OF_SERVICE") {
   Fixture fixture;
   CHECK(fixture.put(path + "/enable").status == 404);
   fixture.put(path);
   fixture.put(path + "/drain");
-  CHECK(json_of(fixture.put(path + "/enable"))["override"].is_null());
+  CHECK(json_of(fixture.put(path + "/enable"))["status"] == "OUT_OF_SERVICE");
+  fixture.call("DELETE", path + "/drain");
   fixture.put(path, R"({"status": "OUT_OF_SERVICE"})");
   CHECK(json_of(fixture.put(path + "/enable"))["status"] == "UP");
   CHECK(json_of(fixture.put(path, R"({"status": "OUT_OF_SERVICE"})"))["status"] == "UP");
