@@ -105,8 +105,8 @@ def health_pages(hanging):
             server.shutdown()
 
 
-def check_passes(node, service, name):
-    assert node.get(path(service, name)).json()["lease"]["evidence"] == "check_passed"
+def has_evidence(node, service, name, evidence):
+    assert node.get(path(service, name)).json()["lease"]["evidence"] == evidence
 
 
 def of_failing_checks():
@@ -116,7 +116,7 @@ def of_failing_checks():
         def add(service, name, port, page=None):
             register(node, service, name, address="127.0.0.1", port=port, lease=None,
                      check={"kind": "http", "path": f"/{page or name}", "interval_s": 1, "timeout_s": 1})
-            musterd.eventually(SECONDS, lambda: check_passes(node, service, name))
+            musterd.eventually(SECONDS, lambda: has_evidence(node, service, name, "check_passed"))
 
         for name in ("w1", "w2", "w3"):
             add("web", name, shared_port)
@@ -127,7 +127,7 @@ def of_failing_checks():
         hanging.clear()
         add("billing", "b1", own_port, page="o1")
         add("orders", "healthy", shared_port)
-        musterd.eventually(SECONDS, lambda: check_passes(node, "orders", "o1"))
+        musterd.eventually(SECONDS, lambda: has_evidence(node, "orders", "o1", "succeeded"))
         yield Scene(node, ["MusterAddressTaken", "may have taken the address of orders",
                            "orders o1 (by billing b1)"])
 

@@ -84,14 +84,12 @@ int run_drain(const Arguments& arguments) {
   }
   Session session(arguments);
   Selected selected = select_with_absent(session, arguments);
-  if (!selected.instances.empty()) {
-    keep_own_instances(arguments, selected);
-  } else if (const bool is_host = can_cover_new_instances(session, arguments, {});
-             !is_host || !arguments.has("--force")) {
+  if (selected.instances.empty()) {
     // A mistyped address must not look like a drained host.
-    if (is_host) note("--force drains the instances that register there later");
+    if (can_cover_new_instances(session, arguments, {})) note("PUT /v1/hosts/drain drains a host without instances");
     nothing_selected(session, arguments);
   }
+  keep_own_instances(arguments, selected);
   // A drain of many instances must not shorten one that the same caller has set before.
   const bool keeps_earlier = drain.owner.empty() && !arguments.has("--replace") && !arguments.has("ID");
   const std::string owner = drain.owner.empty() ? default_owner(session, arguments) : drain.owner;
@@ -141,7 +139,7 @@ Command drain_command() {
                {.name = "--for", .value = "TIME", .help = "End the drain after this time, such as 30m"},
                {.name = "--owner", .value = "NAME", .help = "A procedure or team that owns this drain in your place"},
                {.name = "--by", .value = "NAME", .help = "Your name, shown beside that of the token"},
-               {.name = "--force", .help = "Drain even the last instance that is UP, or an address without instances"},
+               {.name = "--force", .help = "Drain even the last instance that is UP"},
                {.name = "--replace", .help = "Replace your earlier drains of the selected instances"},
                with_reserves_parameter(),
                dry_run_parameter()}),

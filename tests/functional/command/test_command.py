@@ -226,7 +226,7 @@ class Writing(WithNode):
         self.assertEqual(self.drained(), ["m1", "o1"])
         self.assertRegex(self.muster("instances", "mail", "m1").stdout, "kernel; ends in 1h(30|29)m")
         self.node.delete(path("mail", "m1"))
-        self.assertIn("mail m1", self.muster("undrain", "--zone", "z7", code=1).stderr)
+        self.assertIn("mail m1", self.muster("undrain", "--zone", "z7", "--owner", "host:127.0.0.1", code=1).stderr)
         self.assertIn("0 instances undrained.", self.muster("undrain", "--address", "10.0.0.8").stdout)
         self.assertIn("1 instance undrained.", self.muster("undrain", "--address", "10.0.0.7").stdout)
         register(self.node, "mail", "m1")

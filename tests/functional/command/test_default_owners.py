@@ -57,8 +57,9 @@ class WithTokens(Drains):
         self.assertIn("orders o1 (host:operator, operator)", self.run_as("pipeline", "undrain", "orders").stderr)
         self.assertIn("--all", self.run_as("pipeline", "undrain", "orders", "o1", code=1).stderr)
         self.assertNotIn("ended", self.run_as("pipeline", "undrain", *HOST, code=1).stderr)
-        headers = {"Authorization": "Bearer " + token_of("pipeline")}
-        self.assertEqual(self.node.delete("/v1/hosts/drain?address=10.0.0.7", headers=headers).status, 409)
+        with closing(http.client.HTTPConnection("127.0.0.1", self.node.port)) as to_node:
+            to_node.request("DELETE", "/v1/hosts/drain", headers={"Authorization": "Bearer " + token_of("pipeline")})
+            self.assertEqual(to_node.getresponse().status, 409)
         self.run_as("operator", "undrain", *HOST)
         self.run_as("operator", "undrain", *HOST, code=1)
         self.assertEqual(self.owners(), ["operator"])
@@ -136,10 +137,10 @@ class WithoutTokens(Drains):
         register(self.node, "orders", "o3", address="10.0.0.7")
         self.assertEqual([self.owners(), self.owners("o3")], [[], []])
 
-    def test_an_address_without_instances_is_drained_only_by_force(self):
+    def test_an_address_without_instances_is_drained_only_beside_another(self):
         words = ("drain", "--address", "10.0.0.9", "--reason", "crashed", "--for", "1h")
-        self.assertIn("--force", self.muster(*words, code=1).stderr)
-        self.muster(*words, "--force")
+        self.assertIn("/v1/hosts/drain", self.muster(*words, code=1).stderr)
+        self.muster(*words, *HOST)
         register(self.node, "orders", "o3", address="10.0.0.9")
         self.assertEqual(self.owners("o3"), ["host:127.0.0.1"])
 

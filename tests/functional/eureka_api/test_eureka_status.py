@@ -114,8 +114,7 @@ class EurekaStatus(musterd.DaemonTest):
         self.shows("DRAINED", "OUT_OF_SERVICE", "OUT_OF_SERVICE")
 
     def test_the_end_of_a_drain_leaves_a_status_that_was_set_before(self):
-        register(self.daemon, "BOTH", "a", status="STARTING")
-        self.put("BOTH", "/status?value=UP")
+        register(self.daemon, "BOTH", "a", status="UP")
         self.put("BOTH", "/status?value=OUT_OF_SERVICE")
         self.expect(self.daemon.put("/v1/services/both/instances/a/drain", {}), 200)
         self.expect(self.daemon.delete("/v1/services/both/instances/a/drain"), 200)

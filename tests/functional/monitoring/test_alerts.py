@@ -46,7 +46,7 @@ class Status(AlertTest):
 
     def test_why_tells_of_failing_checks_and_names_the_successor(self):
         with contextlib.closing(alert_scenes.of_failing_checks()) as scenes:
-            suspected = "(?s)Status +UP.*may be dead.*Successor +billing b1.*`muster cancel orders o1`"
+            suspected = "(?s)Status +DOWN.*Successor +billing b1.*`muster cancel orders o1`"
             for (node, texts), line in zip(scenes, ("Why +not responding: its check", suspected), strict=True):
                 self.says(node, *texts)
                 self.assertRegex(self.muster("why", "orders", "--nodes", url(node)).stdout, line)

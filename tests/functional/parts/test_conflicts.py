@@ -67,12 +67,12 @@ class Conflicts(unittest.TestCase):
         self.write("PUT", "reasons", "/drain", {"reason": "r2"})
 
         agent = self.go_to(second)
-        self.write("DELETE", "owners", "/drain")
+        self.write("DELETE", "owners", "/drain?all=true")
         self.write("DELETE", "patches", "/metadata?key=weight")
         agent.put("agent/check/deregister/y")
         agent.register("returns", Check=ttl("new"))
         self.write("DELETE", "reasons", "/drain?reason=r1")
-        self.assertEqual(second.put(f"/eureka/apps/reasons/reasons@{HOST}/status?value=UP").status, 200)
+        self.write("DELETE", "reasons", "/drain")
 
         agent = self.go_to(first)
         self.write("PUT", "owners", "/drain", {"owner": "audit"})

@@ -274,9 +274,9 @@ class Audit(SecuredTest):
         self.node.signal(signal.SIGTERM)
         self.assertRaises(subprocess.TimeoutExpired, self.node.wait, 2)  # destructors get only one second
         text = b""
-        while text.count(b"\n") < 200 and select.select([pipe], [], [], SOON_S)[0]:
+        while text.count(b'"drain"') < 200 and select.select([pipe], [], [], SOON_S)[0]:
             text += os.read(pipe, 1 << 20)
-        self.assertEqual((text.count(b"\n"), self.node.wait()), (200, 0))
+        self.assertEqual((text.count(b'"drain"'), self.node.wait()), (200, 0))
 
     def test_lines_above_the_limit_are_counted(self):
         self.audit_file.symlink_to("/dev/full")

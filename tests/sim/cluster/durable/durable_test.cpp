@@ -481,7 +481,7 @@ TEST_CASE("durable: a removal outlasts an absence of almost seven days") {
   if (in_time) CHECK(all.listed_by_none("db"));
 }
 
-TEST_CASE("durable: a node that was away for a month brings back nothing that its peers have deregistered") {
+TEST_CASE("durable: a node that was away for over a week brings back nothing that its peers have deregistered") {
   Trio all;
   model::CheckOutcome outcome = model::CheckOutcome::passed;
   all.c.check_by([&](const auto&) { return model::CheckResult{outcome}; });
@@ -497,10 +497,10 @@ TEST_CASE("durable: a node that was away for a month brings back nothing that it
   all.c.kill();
   for (const char* id : {"db", "web", "job"}) all.write(all.a, cancel(id));
   for (Machine* each : {&all.a, &all.b}) each->save(), each->kill();
-  for (Machine* each : {&all.a, &all.b, &all.c}) each->clock().step_wall(30 * 24h);
+  for (Machine* each : {&all.a, &all.b, &all.c}) each->clock().step_wall(7 * 24h - 15min);
   all.a.start();
   all.b.start();
-  all.cluster.run_for(20min);
+  all.cluster.run_for(16min);
   REQUIRE(all.a.node().removed_ms(key("db")) == 0);
   const bool starts_alone = GENERATE(false, true);
   CAPTURE(has_snapshot, starts_alone);

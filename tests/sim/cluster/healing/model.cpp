@@ -89,12 +89,21 @@ bool Model::was_removed_before(const Target& target, Time time) const {
   });
 }
 
+bool Model::may_seem_succeeded(const Instance& instance) const {
+  return instance.proof == Proof::check && std::ranges::any_of(records_, [&](const auto& item) {
+           const Instance& other = item.second.instance;
+           return item.second.registered && other.proof == Proof::check && other.service != instance.service &&
+                  other.endpoint() == instance.endpoint();
+         });
+}
+
 std::set<int> Model::outcomes(const Record& record) const {
   const Instance& instance = record.instance;
   // A check cannot tell which process listens.
   if (!record.registered || !(instance.proof == Proof::check ? listens(instance.endpoint()) : record.runs))
     return {unset};
   std::set<int> out;
+  if (may_seem_succeeded(instance)) out.insert(unset);
   if (!record.parts.contains(Part::weight)) out.insert(instance.weight);
   for (const auto& [part, values] : record.parts) {
     if (part == Part::weight)
@@ -131,6 +140,7 @@ std::string Model::exemption_of(const Record& record) const {
   if (outcomes(record).size() > 1)
     for (const auto& [part, values] : record.parts)
       if (values.possible.size() > 1) return values.exemption;
+  if (outcomes(record).size() > 1) return "a checked instance shares its port with one of another service";
   return {};
 }
 

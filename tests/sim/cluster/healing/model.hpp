@@ -63,6 +63,8 @@ class Model {
   List list_for(const Listing& listing, Api api, const std::string& service) const;
 
  private:
+  /// After an outage, the nodes cannot tell a new name of its process from another program that has got its port.
+  bool may_seem_succeeded(const Instance& instance) const;
   /// The weights with which the instance may be UP, and `unset` if it may get no calls.
   std::set<int> outcomes(const Record& record) const;
 

@@ -61,6 +61,7 @@ Call registration_form(const Instance& instance) {
     return {Port::main, "POST", "/eureka/apps/<service>",
             "{'instance':{'instanceId':'<id>','app':'<service>','hostName':'<address>','ipAddr':'<address>',"
             "'status':'UP','port':{'$':<port>,'@enabled':true},'dataCenterInfo':{'name':'MyOwn'},"
+            "'vipAddress':'<service>',"
             "'leaseInfo':{'renewalIntervalInSecs':<interval>,'durationInSecs':<lease>},"
             "'metadata':{'weight':'<weight>'},'lastDirtyTimestamp':<number>}}"};
   if (instance.api == Api::consul)
@@ -99,7 +100,7 @@ Call setting_form(const Instance& instance, Part part, int value) {
       if (sets) return {Port::main, "PATCH", native_path + "/metadata", "{'weight':'<number>'}"};
       return {Port::main, "DELETE", native_path + "/metadata?key=weight"};
     case Part::drain:
-      return {Port::main, sets ? "PUT" : "DELETE", native_path + "/drain"};
+      return {Port::main, sets ? "PUT" : "DELETE", native_path + (sets ? "/drain" : "/drain?all=true")};
     case Part::drain_of_deploy:
     case Part::drain_of_hosts:
       if (sets)
