@@ -123,7 +123,7 @@ class OneNode(CommandTest):
         hanging: set[str] = set()
         register(self.node, "db", "d1", address="127.0.0.1", port=self.enterContext(alert_scenes.health_pages(hanging)),
                  lease=None, check={"kind": "http", "path": "/", "interval_s": 1, "timeout_s": 1})
-        self.soon(lambda: alert_scenes.check_passes(self.node, "db", "d1"))
+        self.soon(lambda: alert_scenes.has_evidence(self.node, "db", "d1", "check_passed"))
         hanging.add("/")
         register(self.node, "pay", "spare", metadata=RESERVE)
         for service in ("pay", "mail"):

@@ -267,7 +267,7 @@ class Advice(OneNode):
         self.nodes = url(node)
         register(node, "db", "d1", address="127.0.0.1", port=self.enterContext(alert_scenes.health_pages(hanging)),
                  lease=None, check={"kind": "http", "path": "/", "interval_s": 1, "timeout_s": 1})
-        self.soon(lambda: alert_scenes.check_passes(node, "db", "d1"))
+        self.soon(lambda: alert_scenes.has_evidence(node, "db", "d1", "check_passed"))
         hanging.add("/")
         self.soon(lambda: self.assertIn("d1 does not respond", self.muster("status").stdout))
         self.assertNotRegex(self.muster("status").stdout, "may be dead|muster drain")
@@ -276,7 +276,7 @@ class Advice(OneNode):
         for _ in range(2):
             self.assertEqual(flapping(node), {})
             hanging.clear()
-            self.soon(lambda: alert_scenes.check_passes(node, "db", "d1"))
+            self.soon(lambda: alert_scenes.has_evidence(node, "db", "d1", "check_passed"))
             hanging.add("/")
             self.soon(lambda: self.assertIn("MusterChecksTimeOut", node.get("/v1/alerts").text))
         self.soon(lambda: self.assertEqual(flapping(node), {("db", "d1"): 3}))

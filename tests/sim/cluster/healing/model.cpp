@@ -1,6 +1,7 @@
 #include "tests/sim/cluster/healing/model.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 namespace muster::sim::healing {
 namespace {
@@ -90,11 +91,15 @@ bool Model::was_removed_before(const Target& target, Time time) const {
 }
 
 bool Model::may_seem_succeeded(const Instance& instance) const {
-  return instance.proof == Proof::check && std::ranges::any_of(records_, [&](const auto& item) {
-           const Instance& other = item.second.instance;
-           return item.second.registered && other.proof == Proof::check && other.service != instance.service &&
-                  other.endpoint() == instance.endpoint();
-         });
+  if (instance.proof != Proof::check) return false;
+  for (const Instance& later : std::views::reverse(ever_started_)) {
+    if (later.key() == instance.key()) break;
+    const Record& record = records_.at(later.key());
+    if (record.registered && later.proof == Proof::check && later.service != instance.service &&
+        record.instance.endpoint() == instance.endpoint())
+      return true;
+  }
+  return false;
 }
 
 std::set<int> Model::outcomes(const Record& record) const {
@@ -140,7 +145,7 @@ std::string Model::exemption_of(const Record& record) const {
   if (outcomes(record).size() > 1)
     for (const auto& [part, values] : record.parts)
       if (values.possible.size() > 1) return values.exemption;
-  if (outcomes(record).size() > 1) return "a checked instance shares its port with one of another service";
+  if (outcomes(record).size() > 1) return "a checked instance shares its port with a later one of another service";
   return {};
 }
 
