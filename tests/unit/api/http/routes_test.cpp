@@ -50,7 +50,7 @@ std::string allowed(Method method, const Path& path) {
 
 }  // namespace
 
-TEST_CASE("every route has the role that its clients need") {
+TEST_CASE("every route of Eureka's API has the role that its clients need") {
   CHECK(lines_of(muster::api::eureka::EurekaApi::endpoints()) ==
         std::vector<std::string>{
             "read GET /eureka/apps",
@@ -70,6 +70,9 @@ TEST_CASE("every route has the role that its clients need") {
             "operate PUT /eureka/asg/{group}/status",
             "replicate POST /eureka/peerreplication/batch",
         });
+}
+
+TEST_CASE("every route of the native API and the operations API has the role that its clients need") {
   CHECK(lines_of(muster::api::v1::NativeApi::endpoints()) ==
         std::vector<std::string>{
             "read GET /v1/services",
