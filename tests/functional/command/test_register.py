@@ -345,7 +345,8 @@ class WithoutProgram(RegisterTest):
         for count, (port, status) in enumerate([(self.port, "STARTING"), (1, "STARTING"), (1, "UP")], 1):
             later += 100
             self.daemon.put(path, {"port": port, "status": status, "incarnation": later})
-            musterd.eventually(SOON_S, lambda count=count: self.assertEqual(self.events(wrapper).count("replaced"), count))
+            musterd.eventually(SOON_S,
+                               lambda count=count: self.assertEqual(self.events(wrapper).count("replaced"), count))
             self.daemon.delete(f"{path}?incarnation={later}")
             self.assertEqual(self.becomes("UP")["port"], self.port)
             musterd.eventually(SOON_S, lambda: self.assertEqual(self.events(wrapper)[-1], "up"))

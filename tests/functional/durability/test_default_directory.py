@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Goal: a node stores what it acknowledges unless it was told not to. Method: start nodes without --data-dir, with a home
-of their own, and restart them."""
+"""Goal: a node stores what it acknowledges unless it was told not to. Method: start nodes without --data-dir, with a
+home of their own, and restart them."""
 import sys
 import tempfile
 import unittest

@@ -59,8 +59,8 @@ class Definitions(musterd.DaemonTest):
         self.count = 0
 
     def result(self, **check: Any) -> str:
-        """Registers a service with this check, and returns the first result in words. The targets have certificates that
-        no node trusts; test_check_certificates.py has the verification."""
+        """Registers a service with this check, and returns the first result in words. The targets have certificates
+        that no node trusts; test_check_certificates.py has the verification."""
         self.count += 1
         self.name = f"s{self.site.port}-{self.count}"
         self.consul.register(self.name, Check={"Interval": "1h", "TLSSkipVerify": True, **check})

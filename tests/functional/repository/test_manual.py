@@ -45,7 +45,7 @@ class Settings(unittest.TestCase):
                                  timeout=musterd.START_SECONDS, check=True).stdout
         settings = re.findall(r"^([\w.]+) = (.*?)(?: +#.*)?$", printed, re.MULTILINE)
         self.assertIn(("lease.duration_s", "90"), settings)
-        settings = [(name, re.sub('/.*/node-8761', "", value) if name == "data_dir" else value)  # it depends on the user
+        settings = [(name, re.sub('/.*/node-8761', "", value) if name == "data_dir" else value)  # depends on the user
                     for name, value in settings]
         self.assertCountEqual([(name, json.loads(value)) for name, value in rows],
                               [(name, json.loads(value)) for name, value in settings])
