@@ -4,6 +4,7 @@
 #include <thread>
 #include <utility>
 
+#include "client/cli/document.hpp"
 #include "client/cli/duration.hpp"
 #include "client/cli/failure.hpp"
 #include "client/cli/register/port.hpp"
@@ -25,9 +26,17 @@ constexpr std::chrono::seconds pause_for_taken_port(2);
 // The drain time counts from when a node has accepted OUT_OF_SERVICE. This is the longest wait for that.
 constexpr std::chrono::seconds wait_for_out_of_service(1);
 constexpr std::chrono::milliseconds wait_for_first_registration(500);
+constexpr std::chrono::seconds usual_lease(90);
 
 bool accepts_on_loopback(std::uint16_t port) {
   return accepts_connection("127.0.0.1", port) || accepts_connection("::1", port);
+}
+
+/// For a single request, which must neither hold up the command nor write to its log.
+Result<Admin> quiet_admin(Settings settings) {
+  settings.log = [](std::string_view) {};
+  settings.request_timeout = std::chrono::milliseconds(500);
+  return Admin::create(std::move(settings));
 }
 
 }  // namespace
@@ -53,6 +62,7 @@ std::chrono::milliseconds Presence::update() {
     return pause_while_steady;
   }
   replaced_ = false;
+  moved_since_.reset();
   announce(info);
   if (leaving()) return pause_while_changing;
   // The address may depend on the route to the node, so it is known only once a node has responded.
@@ -101,8 +111,31 @@ void Presence::follow_loss(const RegistrationInfo& info) {
   announced_.reset();
   if (!may_return || leaving() || Clock::now() < register_after_) return;
   register_after_ = Clock::now() + pause_between_questions;
+  if (options_.program.empty() && has_moved(info)) {
+    report_event(options_, "error", info.id + " of " + info.service + " has moved to another address or port");
+    cancel();
+    lost_ = true;
+    return;
+  }
   if (const auto address = normal_address(info.address)) follow_port(*address);
   registration_->set_status(registration_->info().status);  // so that the client asks for the id now
+}
+
+/// Whether a later process has been UP at another address or port for a whole lease. A one-off command leaves sooner.
+bool Presence::has_moved(const RegistrationInfo& info) {
+  auto admin = quiet_admin(options_.settings);
+  if (!admin) return false;
+  const auto response = admin->instance(info.service, info.id);
+  const Document later = response ? Document::parse(response->body) : Document();
+  const bool has_port = later["port"].number() == options_.port || later["secure_port"].number() == options_.port;
+  if (!later["reported_status"].is("UP") || (has_port && later["address"].is(info.address))) {
+    moved_since_.reset();
+    return false;
+  }
+  const Clock::time_point since = moved_since_.value_or(Clock::now());
+  moved_since_ = since;
+  const std::chrono::seconds lease = options_.instance.lease_duration;
+  return Clock::now() - since >= (lease.count() == 0 ? usual_lease : lease);
 }
 
 bool Presence::port_has_opened() const {
@@ -193,10 +226,7 @@ void Presence::leave() {
 void Presence::cancel_with_reason(const std::string& reason) const {
   const RegistrationInfo info = registration_->info();
   if (!info.acknowledged) return;
-  Settings settings = options_.settings;
-  settings.log = [](std::string_view) {};
-  settings.request_timeout = std::chrono::milliseconds(500);
-  auto admin = Admin::create(std::move(settings));
+  auto admin = quiet_admin(options_.settings);
   if (!admin) return;
   [[maybe_unused]] const auto response =
       admin->request({.method = "DELETE",

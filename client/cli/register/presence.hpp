@@ -41,6 +41,7 @@ class Presence {
  private:
   void register_at(const std::string& address);
   void follow_loss(const RegistrationInfo& info);
+  bool has_moved(const RegistrationInfo& info);
   void follow_port(const std::string& address);
   bool port_is_open(const std::string& address);
   void try_other_address(const std::string& address, const std::vector<std::string>& listening);
@@ -58,6 +59,7 @@ class Presence {
   bool connected_ = false;  ///< The result of the last connection to the port.
   std::optional<Status> announced_;
   std::optional<Clock::time_point> drain_end_;
+  std::optional<Clock::time_point> moved_since_;  ///< When the id was first seen UP elsewhere.
   bool lost_ = false;
   bool was_open_ = false;
   bool replaced_ = false;  ///< Another process has the id, and the client may get it back.

@@ -337,6 +337,14 @@ class WithoutProgram(RegisterTest):
         wrapper.signal(signal.SIGINT)
         self.assertEqual((wrapper.wait(), self.instances()), (0, []))
 
+    def test_it_fails_once_its_id_has_been_up_at_another_port_for_a_lease(self):
+        wrapper = self.wrap("--json", "--id", "a", "--lease", "3s", program=[])
+        self.enterContext(socket.create_server(("127.0.0.1", self.port)))
+        first = self.becomes("UP")
+        self.daemon.put(f"/v1/services/{first['service']}/instances/a",
+                        {"port": 1, "status": "UP", "incarnation": first["incarnation"] + 100})
+        self.assertEqual((wrapper.wait(), [one["port"] for one in self.instances()]), (1, [1]))
+
     def test_it_returns_after_each_replacement_until_an_operator_cancels(self):
         wrapper = self.wrap("--json", "--id", "a", "--lease", "3s", program=[])
         self.enterContext(socket.create_server(("127.0.0.1", self.port)))
