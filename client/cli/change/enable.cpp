@@ -43,15 +43,18 @@ int run_enable(const Arguments& arguments) {
       continue;
     }
     const bool is_meant = arguments.has("ID") || (is_disabled(one) && !one["override"]);
-    if (is_meant && one["override"]["drains"])
-      note(name_of(one) + " stays out of service until its drains end; see `muster undrain`");
+    const auto is_of_other = [&](const Document& drain) {
+      return drain["owner"] && !drain["owner"].is(session.whoami()["drain_owner"].text());
+    };
+    if (is_meant && std::ranges::any_of(one["override"]["drains"].items(), is_of_other))
+      note("warning: " + name_of(one) + " stays out of service until its owners end their drains");
     if (is_meant && is_reserve(one))
       note(name_of(one) + " is a reserve, so it gets calls only while too few preferred instances work");
     (is_meant ? batch.instances : batch.kept).push_back(one);
   }
   run_batch(session, arguments, batch);
   if (!std::ranges::all_of(batch.kept, is_only_idle))
-    note("`muster enable SERVICE ID` also ends a status that was set through another API, but no drain");
+    note("`muster enable SERVICE ID` also ends your own drain, and a status that was set through another API");
   return exit_done;
 }
 

@@ -385,6 +385,9 @@ void Writes::enable(const ExchangePtr& exchange) {
   const core::EntryPtr entry = registry_.core().instance(exchange->key).entry;
   if (entry && core::has_original_that_is_not_up(exchange->key, entry->record))
     return refuse(*exchange, original_not_up(entry->record.registration->reported));
+  const core::ClearOverride own_drain{.key = exchange->key,
+                                      .owner = core::default_owner(exchange->request.caller->name())};
+  registry_.execute(exchange->request.caller, own_drain, [](const core::Outcome&) {});
   if (!entry || entry->record.registration->reported != core::Status::out_of_service)
     return run(exchange, core::ClearOverride{exchange->key}, options);
   if (core::is_checked(entry->record)) {  // an override to UP would hide a failure of its check

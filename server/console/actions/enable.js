@@ -15,7 +15,7 @@ export function enableButton(instance, attributes) {
   const enable = () => {
     const dialog = new Dialog(() => ({
       title: `Put ${name} online`,
-      body: h('p.why', null, 'It then gets calls, also after it reconnects, unless it is drained.'),
+      body: h('p.why', null, 'It then gets calls, also after it reconnects, unless others have drained it.'),
       buttons: submitButton('Put online'),
       async submit() {
         await write('PUT', `${instancePath(instance)}/enable`);

@@ -42,6 +42,17 @@ WallMs failure_ms_of_evicted(const Record& record, WallMs now_ms) {
   return recorded_failure_ms(record, now_ms).value_or(evicted_ms - overdue_ms);
 }
 
+/// Drains call in no reserve. But once they have sent all calls to it, the first instance that returns or is replaced
+/// must not get them all. So these count towards the size for as long as the reserve is in use.
+std::size_t drained_of(const Catalog& catalog, const Service& service) {
+  std::size_t count = 0;
+  for (const Slot* slot : catalog.live_slots_of(service)) {
+    const Entry& entry = *slot->entry;
+    if (entry.standing.rank == Rank::own && override_value(entry.record) == Status::out_of_service) ++count;
+  }
+  return count;
+}
+
 /// The times at which instances began to work and failed.
 class WorkingTimes {
  public:
@@ -109,6 +120,8 @@ void FailedMajorities::pass_time() {
     }
     const std::size_t failed_at_most = service->supply.own - working + tombstones_.count(name);
     Size size = failed_at_most > working ? size_of(*service) : Size{};
+    if (working == 0 || sizes_.contains(name))
+      size.instances = std::max(size.instances, working + drained_of(catalog, *service));
     if (size.instances <= 2 * working) size = {};
     if (const auto earlier = sizes_.find(name); earlier != sizes_.end() && time_.running() < earlier->second.until)
       size = {std::max(size.instances, earlier->second.instances), std::max(size.until, earlier->second.until)};

@@ -59,7 +59,8 @@ class Running:
         self.records.touch()
         inherited = {name: value for name, value in os.environ.items() if not name.startswith(NOT_INHERITED)}
         environment = {"GOCACHE": str(ROOT / "build" / "go-cache"), **inherited, **suite.environment, "CI": "true",
-                       "XDG_CACHE_HOME": str(folder / f"{suite.name}.cache")}  # for the clients' lists
+                       "XDG_CACHE_HOME": str(folder / f"{suite.name}.cache"),  # for the clients' lists
+                       "XDG_STATE_HOME": str(folder / f"{suite.name}.state")}  # for nodes without a data directory
         python, *script = suite.command
         with self.log.open("wb") as log:
             # With a session of its own, Linux would give each suite as much CPU time as all other parts of CI together.

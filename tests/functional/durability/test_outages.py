@@ -12,7 +12,7 @@ import cluster
 import faulty_disk
 import musterd
 from disk_nodes import on_own_disks
-from durable_writes import CANCEL, CHECKED, CONFIG, DRAIN, SET_STATUS, WEIGHT, count, done, native, overridden, weights
+from durable_writes import CANCEL, CHECKED, CONFIG, DRAIN, WEIGHT, count, done, native, overridden, weights
 from muster_command import CommandTest, url
 
 
@@ -32,9 +32,8 @@ class Outages(CommandTest):
         done(DRAIN(here, "kept"))
         nodes.wait_equal()
         here.stop()
-        for name in stays_drained.keys() - {"enabled"}:
+        for name in stays_drained:
             done(native("PUT", "/drain", {"reason": "mine" if name == "mine" else "mine too"})(absent, name))
-        done(SET_STATUS(absent, "enabled"))
         done(WEIGHT(absent, "named"))
         done(CANCEL(absent, "filed"))
         absent.crash()

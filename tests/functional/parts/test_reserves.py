@@ -84,7 +84,7 @@ class Reserves(CommandTest):
         self.assertRegex(done.stdout + done.stderr, r"(?s)0 instances enabled; 1 kept.*is an idle reserve")
         done = self.muster("enable", "db", "muster-sync.east.d1")
         self.assertRegex(done.stdout + done.stderr, r"(?s)0 instances enabled.*stays DOWN until its original is UP")
-        self.node.put(f"/eureka/apps/DB/{ABROAD}/status?value=OUT_OF_SERVICE")
+        self.node.put(reserve + "/drain", {})
         self.assertIn("1 instance enabled", self.muster("enable", "db", ABROAD).stdout)
         self.assertIsNone(self.node.get(reserve).json()["override"])
 

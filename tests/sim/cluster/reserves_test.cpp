@@ -138,6 +138,22 @@ TEST_CASE("an imported reserve helps for an hour after the evictions, also at a 
   CHECK(region.all_show(imported, kept_idle));
 }
 
+TEST_CASE("after all own instances were drained, an imported reserve helps until half of them are back") {
+  Region region(0);
+  region.write(with_rank(imported, "true"));
+  for (int number = 0; number < 6; ++number) {
+    region.write(with_rank(std::to_string(number), "false"));
+    region.write(core::SetOverride{.key = key(std::to_string(number))});
+  }
+  region.cluster.run_for(3s);
+  for (int number = 0; number < 3; ++number) {
+    CHECK(region.all_show(imported, in_use));
+    region.write(core::ClearOverride{.key = key(std::to_string(number))});
+    region.cluster.run_for(3s);
+  }
+  CHECK(region.all_show(imported, kept_idle));
+}
+
 TEST_CASE("an imported reserve stays idle while a service is scaled down, drained or replaced") {
   Region region(0);
   region.write(with_rank(imported, "true"));

@@ -33,13 +33,15 @@ TEST_CASE("a drain shows OUT_OF_SERVICE with its author and reason, and can be u
   CHECK(json_of(undrained)["override"].is_null());
 }
 
-TEST_CASE("enabling ends no drain, and outlasts the reports of an instance that says OUT_OF_SERVICE") {
+TEST_CASE("enabling ends only an own drain, and outlasts the reports of an instance that says OUT_OF_SERVICE") {
   Fixture fixture;
   CHECK(fixture.put(path + "/enable").status == 404);
   fixture.put(path);
   fixture.put(path + "/drain");
+  CHECK(json_of(fixture.put(path + "/enable"))["override"].is_null());
+  fixture.put(path + "/drain", R"({"owner": "hosts"})");
   CHECK(json_of(fixture.put(path + "/enable"))["status"] == "OUT_OF_SERVICE");
-  fixture.call("DELETE", path + "/drain");
+  fixture.call("DELETE", path + "/drain?owner=hosts");
   fixture.put(path, R"({"status": "OUT_OF_SERVICE"})");
   CHECK(json_of(fixture.put(path + "/enable"))["status"] == "UP");
   CHECK(json_of(fixture.put(path, R"({"status": "OUT_OF_SERVICE"})"))["status"] == "UP");
