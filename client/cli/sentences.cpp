@@ -84,8 +84,9 @@ std::string api_of(const Document& instance) {
 }
 
 std::string override_text(const Document& status_override, const Document& since) {
-  std::vector<std::string> drains;
   const std::vector<Document> owned = status_override["drains"].items();
+  std::vector<std::string> drains;
+  drains.reserve(owned.size());
   for (const Document& drain : owned) drains.push_back(override_text(drain, owned.size() == 1 ? since : Document()));
   if (!drains.empty()) return joined(drains, "; also ");
   const std::string name = status_override["owner"].text();

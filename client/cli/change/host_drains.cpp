@@ -32,13 +32,12 @@ std::vector<std::string> write_hosts(Session& session, const Admin::Request& req
     Admin::Request part = request;
     part.query.append_range(hosts | std::views::drop(at) | std::views::take(hosts_per_request));
     part.query.emplace_back("w", "2");
-    auto response = session.admin().request(part);
+    const auto response = session.admin().request(part);
     if (!response && response.error().problem == "drained-by-others") {
       note("the drain of new instances is another's, and stays; --all ends it too");
       continue;
     }
-    for (const Document& host : session.read(std::move(response))["hosts"].items())
-      changed.insert(host["address"].text());
+    for (const Document& host : session.read(response)["hosts"].items()) changed.insert(host["address"].text());
   }
   return {changed.begin(), changed.end()};
 }
