@@ -360,11 +360,11 @@ class Acting(ConsoleTest):
         tab.click("Drain host…")
         tab.sees("Drain 2 instances", within="dialog")
         tab.fill("Reason", "kernel")
-        tab.fill("Owner (optional)", "hosts")
+        tab.fill("Owner, if not you", "hosts")
         tab.click("Drain")
         tab.sees("Drained 3 instances.", "(owner: deploy)", "(owner: hosts)")
         tab.click("End drains…")
-        tab.sees("All: deploy, hosts", "different reasons", within="dialog")
+        tab.sees("Choose whose drains to end", within="dialog")
         self.assertEqual(tab.barriers(), [])
         tab.run("""{const list = document.querySelector('dialog select');
                     list.value = 'hosts'; list.dispatchEvent(new Event('input'));}""")

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <limits>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -42,16 +43,28 @@ WallMs failure_ms_of_evicted(const Record& record, WallMs now_ms) {
   return recorded_failure_ms(record, now_ms).value_or(evicted_ms - overdue_ms);
 }
 
-/// Drains call in no reserve. But once they have sent all calls to it, the first instance that returns or is replaced
-/// must not get them all. So these count towards the size for as long as the reserve is in use.
-std::size_t drained_of(const Catalog& catalog, const Service& service) {
-  std::size_t count = 0;
-  for (const Slot* slot : catalog.live_slots_of(service)) {
-    const Entry& entry = *slot->entry;
-    if (entry.standing.rank == Rank::own && override_value(entry.record) == Status::out_of_service) ++count;
+/// The drained own instances of a service. Drains call in no reserve. But once they have sent all calls to it, the
+/// first instance that returns or is replaced must not get them all.
+struct Evacuation {
+  std::size_t drained = 0;
+  bool is_whole = false;  ///< each instance that is UP has started since the last drain
+
+  static Evacuation of(const Catalog& catalog, const Service& service) {
+    Evacuation out;
+    WallMs last_drain_ms = 0, first_up_ms = std::numeric_limits<WallMs>::max();
+    for (const Slot* slot : catalog.live_slots_of(service)) {
+      const Entry& entry = *slot->entry;
+      const auto& drain = entry.record.override_;
+      if (entry.standing.rank != Rank::own) continue;
+      if (entry.visible == Status::up) first_up_ms = std::min(first_up_ms, entry.times.up_since_ms);
+      if (!drain || drain->value != Status::out_of_service) continue;
+      ++out.drained;
+      last_drain_ms = std::max(last_drain_ms, time_of_write(entry.record, drain->version));
+    }
+    out.is_whole = first_up_ms > last_drain_ms;
+    return out;
   }
-  return count;
-}
+};
 
 /// The times at which instances began to work and failed.
 class WorkingTimes {
@@ -120,8 +133,11 @@ void FailedMajorities::pass_time() {
     }
     const std::size_t failed_at_most = service->supply.own - working + tombstones_.count(name);
     Size size = failed_at_most > working ? size_of(*service) : Size{};
-    if (working == 0 || sizes_.contains(name))
-      size.instances = std::max(size.instances, working + drained_of(catalog, *service));
+    if (service->supply.own > 2 * working) {
+      const Evacuation evacuation = Evacuation::of(catalog, *service);
+      if (evacuation.is_whole || sizes_.contains(name))
+        size.instances = std::max(size.instances, working + evacuation.drained);
+    }
     if (size.instances <= 2 * working) size = {};
     if (const auto earlier = sizes_.find(name); earlier != sizes_.end() && time_.running() < earlier->second.until)
       size = {std::max(size.instances, earlier->second.instances), std::max(size.until, earlier->second.until)};
