@@ -149,7 +149,7 @@ constexpr Key table[] = {
     cluster_wide(key<&S::crash_detection, &CrashDetection::silence>("crash_detection.silence_ms", yes, {0, 600'000})),
 
     cluster_wide(key<&S::checks, &Checks::allow>("checks.allow", yes, {0, 64}, refuse_network)),
-    cluster_wide(key<&S::checks, &Checks::hide_succeeded>("checks.hide_succeeded", yes, {})),
+    key<&S::checks, &Checks::hide_succeeded>("checks.hide_succeeded", yes, {}),
     // Nodes compare whether it is set.
     key<&S::checks, &Checks::ca_file>("checks.ca_file", no, {0, path_bytes}, refuse_control),
     key<&S::checks, &Checks::certificate_file>("checks.certificate_file", no, {0, path_bytes}, refuse_control),

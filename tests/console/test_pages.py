@@ -401,20 +401,16 @@ class Acting(ConsoleTest):
         done(self.node.put("/eureka/apps/PAYMENTS/payments-1/status?value=DOWN"))
         tab = self.open("#/hosts/10.0.1.1", "keep out")
         tab.click("Drain host…")
-        tab.sees("Drain catalog / catalog-1", "Already drained or overridden: 2 instances. That stays", within="dialog")
-        for title in ("Drain 3 instances", "Drain catalog / catalog-1"):
-            tab.click("Replace that too")
-            tab.sees(title, within="dialog h2")
+        tab.sees("Drain 3 instances", within="dialog")
         tab.fill("Reason", "reboot")
         tab.click("Drain")
-        tab.sees("Drained catalog / catalog-1.")
-        self.assertEqual(self.instance("orders", "orders-1")["override"]["reason"], "keep out")
+        tab.sees("Drained 3 instances.")
         tab.click("End drains…")
-        tab.sees("different reasons", '"keep out"', '"reboot"', within="dialog")
-        tab.click("End all of them")
+        tab.sees("The drains of others stay", within="dialog")
         tab.click("End drain")
-        tab.sees("Ended the drain of 2 instances.")
-        self.assertEqual((self.drained(), self.instance("payments", "payments-1")["status"]), ([], "DOWN"))
+        tab.sees("Ended the drain of 3 instances.")
+        self.assertEqual(self.instance("orders", "orders-1")["override"]["reason"], "keep out")
+        self.assertEqual((self.drained(), self.instance("payments", "payments-1")["status"]), (["orders-1"], "DOWN"))
 
     def test_a_selection_spans_pages_and_reports_each_failure(self):
         for number in range(60):
@@ -438,7 +434,7 @@ class Acting(ConsoleTest):
         tab.sees("Drained 2 instances.")
         self.assertEqual(len(self.drained()), 60)
 
-    def test_a_weight_is_changed_and_reset_and_0_offers_a_drain(self):
+    def test_a_weight_is_changed_and_reset_and_0_is_explained(self):
         body = json.dumps(a_spring_instance(1, "SHOP"))
         done(self.node.post("/eureka/apps/SHOP", body, content_type="application/json"))
         name = self.node.get("/v1/services/shop").json()["instances"][0]["id"]
@@ -456,9 +452,9 @@ class Acting(ConsoleTest):
         self.assertNotIn("metadata_overrides", self.instance("shop", name))
         tab.click(weight)
         tab.fill("Weight, from 0 to 10000", "0")
-        tab.click("Drain instead…")
-        tab.sees(f"Drain shop / {name}", "last UP instance", within="dialog")
-        self.assertNotIn("weight", self.instance("shop", name)["metadata"])
+        tab.sees("it gets no calls while another instance can take them", within="dialog")
+        tab.click("Set weight")
+        tab.sees("0 was 100")
 
     def test_a_host_includes_instances_without_a_name_and_those_that_have_left(self):
         register(self.node, "orders", "named", 7)

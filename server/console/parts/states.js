@@ -95,13 +95,17 @@ export const isDisabled = ({ id, metadata, reported_status: reported, override }
 /** @param {string} text */
 export const quoted = (text) => h('q', null, text);
 
+/** A caller owns its drain by default, under its address or its token's name, which `by` may follow with a remark.
+ * @param {string} owner @param {string | null} by */
+const isAuthors = (owner, by) => /^([\d.]+|[\da-f]*:[\da-f:.]*)$/.test(owner) || `${by} `.startsWith(`${owner} `);
+
 /** @param {Override} override @param {string | null} since @returns {any[]} */
 export function overrideSentence({ value, by, forwarded, reason, until, owner, drains }, since) {
   if (drains) return drains.map((one) => [overrideSentence(one, drains.length === 1 ? since : null), ' ']);
   return [
     value === 'OUT_OF_SERVICE' ? 'Drained' : `Set to ${value}`,
     by && [forwarded ? ' ' : ' by ', h('b', null, by)],
-    owner && owner !== by && ` (owner: ${owner})`,
+    owner && !isAuthors(owner, by) && ` (owner: ${owner})`,
     since && [' at ', moment(since)], reason ? [': ', quoted(reason), '. '] : ', without a reason. ',
     until ? ['Ends at ', moment(until), '.'] : 'It has no end.',
   ];

@@ -154,7 +154,7 @@ OVERRIDES = (
     Write("drain-checked", (CHECKED,), DRAIN, overridden, [True]),
     Write("drain-leased", (LEASED,), DRAIN, overridden, [True]),
     Write("undrain", (LEASED, DRAIN), native("DELETE", "/drain"), overridden, [False]),
-    Write("enable", (LEASED, DRAIN), native("PUT", "/enable"), statuses, ["UP"]),
+    Write("enable", (eureka_lease, SET_STATUS), native("PUT", "/enable"), statuses, ["UP"]),
     Write("weight-checked", (CHECKED,), WEIGHT, weights, ["700"]),
     Write("weight-leased", (LEASED,), WEIGHT, weights, ["700"]),
     Write("weight-reset", (LEASED, WEIGHT), native("DELETE", "/metadata"), weights, [None]),
