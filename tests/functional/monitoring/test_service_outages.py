@@ -9,7 +9,7 @@ sys.path[:0] = [str(Path(__file__).resolve().parents[2] / name) for name in ("fu
 
 import cluster
 import musterd
-from alert_scenes import check_passes, fail_to_run, health_pages
+from alert_scenes import fail_to_run, has_evidence, health_pages
 from consul_calls import Consul, consul_port
 from muster_command import SECONDS, path, register
 
@@ -75,7 +75,7 @@ class OneNode(unittest.TestCase):
         with health_pages(hanging) as port:
             register(self.node, "shop", "a", address="127.0.0.1", port=port, lease=None,
                      check={"kind": "http", "path": "/a", "interval_s": 1, "timeout_s": 1})
-            soon(lambda: check_passes(self.node, "shop", "a"))
+            soon(lambda: has_evidence(self.node, "shop", "a", "check_passed"))
             hanging.add("/a")
             soon(lambda: self.assertEqual(cause(self.node), "no_response"))
             self.assertEqual(row(self.node)["statuses"], {"UP": 1})
