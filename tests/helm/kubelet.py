@@ -7,6 +7,7 @@ import re
 import shutil
 import ssl
 import subprocess
+import sys
 import threading
 import time
 import urllib.error
@@ -18,6 +19,7 @@ import musterd
 NODE = "machine"
 PERIOD_S = 0.3
 HOSTS_BYTES = 8192
+PYTHON = Path(sys.base_prefix).resolve()  # the one in /usr may be too old for the client
 # Mounts each OPTION SOURCE TARGET below the folder $0, and runs what follows `--`. The mounts end with the pod.
 ENTER = '''while [ "$1" != -- ]; do mount --bind -o "$1" "$2" "$0$3"; shift 3; done; shift; exec "$@"'''
 
@@ -64,7 +66,7 @@ class Pod(threading.Thread):
         self.kubelet.network.unplug(self.address)
 
     def _variables(self):
-        variables = {"PATH": "/image/bin:/usr/bin"}
+        variables = {"PATH": f"/image/bin:{PYTHON}/bin:/usr/bin"}
         for one in self.container["env"]:
             if source := one.get("valueFrom", {}).get("secretKeyRef"):
                 secret = self.api.request("GET", f"/api/v1/namespaces/{self.namespace}/secrets/{source['name']}")
@@ -87,6 +89,8 @@ class Pod(threading.Thread):
         """Returns the mounts, as words for ENTER. The machine's /usr and the two programs stand for the image."""
         mounts = [("ro", "/usr", "/usr"), ("ro", self.kubelet.image, "/image"), ("ro", "/etc/hosts", "/etc/hosts"),
                   ("rw", "/proc", "/proc"), ("rw", "/dev/null", "/dev/null")]
+        if not PYTHON.is_relative_to("/usr"):
+            mounts.append(("ro", PYTHON, str(PYTHON)))
         volumes = {one["name"]: one for one in self.spec["volumes"]}
         for mount in self.container["volumeMounts"]:
             mounts.append(("ro" if mount.get("readOnly") else "rw", self._volume(volumes[mount["name"]]),
