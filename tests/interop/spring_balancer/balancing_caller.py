@@ -10,6 +10,11 @@ from waiting import until
 
 START_S = 180
 JAVA = ("java", "-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Dhttp.maxConnections=50")
+# Each client waits a second for a response. The MVC gateway's settings have one name in Spring Boot 3.5, and one in 4.
+# Apache's client, which Eureka's brings, would retry by itself, and the JDK's takes much more CPU time.
+TIME_LIMITS = ("caller.limit-ms=1000", "spring.cloud.openfeign.client.config.default.read-timeout=1000",
+               "spring.http.client.read-timeout=1s", "spring.http.clients.read-timeout=1s",
+               "spring.http.client.factory=simple", "spring.http.clients.imperative.factory=simple")
 
 
 class Caller:

@@ -11,4 +11,5 @@ run_spring_balancer() {
       compile "-P$kind" "-Dkind=$kind" "-Dboot=$1" "-Dcloud=$2" "-Dmuster=$(starter_version)"
   done
   CALLERS=$MUSTER_CACHE/$builds isolated_test "$here/spring_balancer/test_balancer.py" "${@:3}"
+  CALLERS=$MUSTER_CACHE/$builds isolated_test "$here/spring_balancer/test_attempts.py"
 }

@@ -16,7 +16,7 @@ ROOT = Path(__file__).resolve().parents[3]
 sys.path += [str(ROOT / "tests" / name) for name in ("support", "functional")]
 
 import musterd
-from balancing_caller import Caller
+from balancing_caller import TIME_LIMITS, Caller
 from consul_calls import consul_port
 from musterd import eventually
 from nacos_servers import next_port
@@ -28,15 +28,13 @@ SCENES_AT_A_TIME = 4
 # of them with ten instances, and 2,000 with two.
 BOUNDS = {"500": {10: 8, 2: 40}, "hang": {10: 12, 2: 40}, "refuse": {10: 8, 2: 40}, "slow": {10: 100, 2: 500}}
 SIZES = (10, 2)
-SCENES_MAX = 100  # for one caller; its gateway has a route for each
-NO_RETRY = ("muster.balancer.enabled=true", "spring.cloud.loadbalancer.retry.enabled=false")
-
-
-def recommended_settings():
-    page = (ROOT / "docs/clients/spring.md").read_text(encoding="utf-8")
-    (block,) = (one for one in re.findall(r"(?s)```properties\n(.*?)```", page) if "muster.balancer.enabled" in one)
-    on_disk = "muster.cache-dir=cache"  # in the caller's temporary folder, since nodes on loopback get no default
-    return [on_disk, *(line for line in block.splitlines() if not line.startswith("#"))]
+SCENES_MAX = 120  # for one caller; its gateway has a route for each
+# Spring's own retry is on as soon as an application has spring-retry, as the servlet caller does.
+DEFAULTS = ("spring.cloud.loadbalancer.retry.enabled=false",)
+NO_RETRY = (*DEFAULTS, *TIME_LIMITS)
+SPRINGS_RETRY = ("spring.cloud.loadbalancer.retry.enabled=true",
+                 "spring.cloud.loadbalancer.retry.retry-on-all-exceptions=true",
+                 "spring.cloud.loadbalancer.retry.retryable-status-codes=502,503,504", *TIME_LIMITS)
 
 
 def failures(results):
@@ -94,11 +92,11 @@ class Scenes(unittest.TestCase):
         return name, instances
 
     def retried_faults(self, _client):
-        return ()
+        return ("refuse",)
 
-    def play(self, scene, *choices):
+    def play(self, scene, *choices, at_a_time=SCENES_AT_A_TIME):
         """Plays the scene for each combination of the choices."""
-        with ThreadPoolExecutor(SCENES_AT_A_TIME) as pool:
+        with ThreadPoolExecutor(at_a_time) as pool:
             plays = {arguments: pool.submit(scene, *arguments) for arguments in product(*choices)}
         for arguments, played in plays.items():
             with self.subTest(arguments):
@@ -117,11 +115,11 @@ class Scenes(unittest.TestCase):
         else:
             self.assertTrue(failed, "the fault had no effect")
 
-    def eject(self, client, name, bad, fault):
+    def eject(self, client, name, bad, fault, *header):
         bad.set_fault(fault)
 
         def call():
-            self.caller.call(client, name, 100)
+            self.caller.call(client, name, 100, *header)
             assert re.search(rf"Ejected \S+ of {name} at 127.0.0.1:{bad.port} for", self.caller.log())
         eventually(60, call, "the ejection")
 
@@ -193,8 +191,8 @@ class EachClient:
 
 class WithRetry(EachClient):
     def retried_faults(self, client):
-        """The gateways' filters retry any 5xx, but the MVC gateway's retries nothing else."""
-        of_gateways = {"MVC-gateway": ("500",), "WebFlux-gateway": ("500", "hang", "refuse")}
+        """The gateways' filters retry any 5xx, but the MVC gateway's retries no timeout."""
+        of_gateways = {"MVC-gateway": ("500", "refuse"), "WebFlux-gateway": ("500", "hang", "refuse")}
         return of_gateways.get(client, ("hang", "refuse"))
 
     def test_no_call_fails_if_an_instance_is_unavailable(self):
@@ -210,11 +208,12 @@ class Servlet(EachClient, Scenes):
     kind, clients = "servlet", ("RestClient", "RestTemplate", "Feign", "MVC-gateway")
 
     def test_posts_that_time_out_eject(self):
-        self.recovers("RestTemplate-POST", 2)
+        name, (bad, _) = self.working_service("RestTemplate", 2)
+        self.eject("RestTemplate", name, bad, "hang", "X-Post", "N")
 
 
 class ServletWithRetry(WithRetry, Scenes):
-    kind, clients, settings = "servlet", Servlet.clients, recommended_settings()
+    kind, clients, settings = "servlet", Servlet.clients, SPRINGS_RETRY
 
 
 class Reactive(EachClient, Scenes):
@@ -222,7 +221,7 @@ class Reactive(EachClient, Scenes):
 
 
 class ReactiveWithRetry(WithRetry, Scenes):
-    kind, clients, settings = "reactive", Reactive.clients, recommended_settings()
+    kind, clients, settings = "reactive", Reactive.clients, SPRINGS_RETRY
 
 
 class WithoutEureka:

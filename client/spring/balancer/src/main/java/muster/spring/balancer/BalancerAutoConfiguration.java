@@ -1,10 +1,9 @@
 package muster.spring.balancer;
 
-import org.apache.commons.logging.LogFactory;
-import org.springframework.beans.factory.InitializingBean;
+import java.util.StringJoiner;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.cloud.loadbalancer.annotation.LoadBalancerClients;
@@ -13,54 +12,61 @@ import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
-/** With `muster.balancer.enabled=true`, gives muster's balancer to each service that would get Spring's default. */
+/** Gives muster's balancer to each service that would get Spring's default, and an adapter to each HTTP client. */
 @AutoConfiguration
 @Conditional(BalancerAutoConfiguration.IsEnabled.class)
+@ConditionalOnClass(name = "org.springframework.cloud.loadbalancer.support.LoadBalancerClientFactory")
+@ConditionalOnProperty(name = "spring.cloud.loadbalancer.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(BalancerProperties.class)
+@LoadBalancerClients(defaultConfiguration = DefaultReplacer.class)
 public class BalancerAutoConfiguration {
-  private static final String LOAD_BALANCER =
-      "org.springframework.cloud.loadbalancer.support.LoadBalancerClientFactory";
-
   /** Spring's own condition would take a misspelt `true` for false, in silence. */
   static class IsEnabled implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-      return Binder.get(context.getEnvironment()).bind("muster.balancer.enabled", Boolean.class).orElse(false);
+      return Binder.get(context.getEnvironment()).bind("muster.balancer.enabled", Boolean.class).orElse(true);
     }
   }
 
-  @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(name = LOAD_BALANCER)
-  @LoadBalancerClients(defaultConfiguration = DefaultReplacer.class)
-  static class WithLoadBalancer {}
+  @Bean
+  static Adapters musterAdapters() {
+    return new Adapters();
+  }
 
-  @Configuration(proxyBeanMethods = false)
-  @ConditionalOnMissingClass(LOAD_BALANCER)
-  static class WithoutLoadBalancer implements InitializingBean {
-    @Override
-    public void afterPropertiesSet() {
-      LogFactory.getLog(BalancerAutoConfiguration.class)
-          .warn("muster.balancer.enabled has no effect without spring-cloud-starter-loadbalancer; add that dependency");
+  @Bean
+  Feature musterBalancerFeature(BalancerProperties settings, Environment environment) {
+    String zone = settings.withStatedZone(environment).zone();
+    StringJoiner text = new StringJoiner(", ").add(zone.isEmpty() ? "balancer" : "balancer for the zone " + zone);
+    if (settings.retries()) {
+      text.add("safe retries");
     }
+    if (!settings.connectTimeout().isZero()) {
+      text.add(settings.connectMillis() + " ms to connect");
+    }
+    if (!settings.deadAfter().isZero()) {
+      text.add("calls to a silent host end after " + settings.deadAfter().toMillis() + " ms");
+    }
+    return new Feature(text.toString());
   }
 
   @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(name = {LOAD_BALANCER, "org.springframework.web.reactive.function.client.WebClient"})
-  static class WithWebClient {
+  @ConditionalOnClass(name = "feign.Capability")
+  static class WithFeign {
     @Bean
-    static WebClientCancellations musterWebClientCancellations() {
-      return new WebClientCancellations();
+    FeignRetryers musterFeignRetryers() {
+      return new FeignRetryers();
     }
   }
 
   @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(name = {LOAD_BALANCER, "org.springframework.cloud.gateway.filter.GlobalFilter"})
+  @ConditionalOnClass(name = "org.springframework.cloud.gateway.filter.GlobalFilter")
   static class WithGateway {
     @Bean
-    GatewayCancellations musterGatewayCancellations() {
-      return new GatewayCancellations();
+    FluxGatewayCalls musterGatewayCalls() {
+      return new FluxGatewayCalls();
     }
   }
 }

@@ -34,9 +34,12 @@ final class DefaultReplacer implements BeanFactoryPostProcessor {
     String service = LoadBalancerClientFactory.getName(beans.getBean(Environment.class));
     if (hasSpringsDefault(beans) && beans instanceof BeanDefinitionRegistry registry) {
       registry.removeBeanDefinition(DEFAULT_BEAN);
-      registry.registerBeanDefinition(DEFAULT_BEAN,
-          new RootBeanDefinition(MusterLoadBalancer.class, () -> balancer(service, beans)));
-    } else {
+      // Spring's AOT processing can generate code for a factory method, but not for a lambda.
+      RootBeanDefinition ours = new RootBeanDefinition(DefaultReplacer.class);
+      ours.setUniqueFactoryMethodName("balancer");
+      ours.setAutowireMode(RootBeanDefinition.AUTOWIRE_CONSTRUCTOR);
+      registry.registerBeanDefinition(DEFAULT_BEAN, ours);
+    } else if (beans.getBeanNamesForType(MusterLoadBalancer.class, true, false).length == 0) {
       String[] own = BeanFactoryUtils.beanNamesForTypeIncludingAncestors(beans, ReactorLoadBalancer.class, true, false);
       LOG.info("Calls to " + service + " keep their own balancer, " + String.join(", ", own)
           + ": muster's replaces only Spring's default");
@@ -51,8 +54,9 @@ final class DefaultReplacer implements BeanFactoryPostProcessor {
             .equals(definition.getFactoryMethodMetadata().getDeclaringClassName());
   }
 
-  private static MusterLoadBalancer balancer(String service, BeanFactory beans) {
-    BalancerProperties settings = beans.getBean(BalancerProperties.class);
+  static MusterLoadBalancer balancer(BeanFactory beans, Environment environment) {
+    String service = LoadBalancerClientFactory.getName(environment);
+    BalancerProperties settings = beans.getBean(BalancerProperties.class).withStatedZone(environment);
     String header = settings.service(service).keyHeader();
     LOG.info("Calls to " + service + " use muster's balancer, with the policy "
         + (header == null ? "automatic" : "consistent_hash and the key header " + header));

@@ -1,5 +1,6 @@
 package muster.spring.balancer;
 
+import java.net.URI;
 import java.util.Comparator;
 
 /** Tells the instances of a service apart. The id alone would not: in Consul, it is unique only on one host. */
@@ -9,6 +10,15 @@ record InstanceKey(String id, String host, int port) implements Comparable<Insta
 
   String address() {
     return host + ":" + port;
+  }
+
+  /** A URI has an IPv6 address in brackets, and no host at all if that has an underscore. */
+  boolean isHostOf(URI uri) {
+    return uri.getRawAuthority() != null && uri.getRawAuthority().contains(host);
+  }
+
+  boolean isOnLoopback() {
+    return host.equals("localhost") || host.startsWith("127.") || host.equals("::1");
   }
 
   @Override

@@ -1,7 +1,10 @@
 package muster.spring.balancer;
 
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -23,8 +26,8 @@ import org.springframework.util.function.SingletonSupplier;
 import reactor.core.publisher.Mono;
 
 /**
- * Connects the {@link Balancer} of one service to Spring, which supplies the lists, sends the requests, retries them,
- * and reports on them. Thread-safe.
+ * Connects the {@link Balancer} of one service to Spring, which supplies the lists and asks for the first instance of
+ * each request. The {@link Attempts} of a request do the rest. Thread-safe.
  */
 final class MusterLoadBalancer
     implements ReactorServiceInstanceLoadBalancer, LoadBalancerLifecycle<Object, Object, ServiceInstance> {
@@ -33,14 +36,16 @@ final class MusterLoadBalancer
   private static final Choice WITHOUT_KEY = Choice.of(Policy.AUTOMATIC);
   private static final Log LOG = LogFactory.getLog(MusterLoadBalancer.class);
 
+  final BalancerProperties settings;
+  final Balancer balancer;
+  final Watchdog watchdog;
+  final RetryBudget budget = new RetryBudget();
   private final String service;
   private final String keyHeader;
   private final SingletonSupplier<ServiceInstanceListSupplier> supplier;
   private final LongSupplier clock;
   private final Runnable countEjection;
-  private final Balancer balancer;
   private final Roster roster;
-  private final OpenCalls openCalls;
   private final AtomicBoolean isListing = new AtomicBoolean();
   private volatile long nextListing;
 
@@ -48,13 +53,14 @@ final class MusterLoadBalancer
   MusterLoadBalancer(String service, BalancerProperties settings, Supplier<ServiceInstanceListSupplier> supplier,
       LongSupplier clock, Runnable countEjection) {
     this.service = service;
+    this.settings = settings;
     this.keyHeader = settings.service(service).keyHeader();
     this.supplier = SingletonSupplier.of(supplier);
     this.clock = clock;
     this.countEjection = countEjection;
     this.balancer = new Balancer(settings, clock, () -> ThreadLocalRandom.current().nextDouble(), this::announce);
     this.roster = new Roster(service, balancer, clock);
-    this.openCalls = new OpenCalls(balancer, clock);
+    this.watchdog = new Watchdog(service, settings, clock);
   }
 
   /** This begins no call, since an application may choose an instance and never report on it. */
@@ -84,39 +90,41 @@ final class MusterLoadBalancer
   @Override
   public void onStartRequest(Request<Object> request, Response<ServiceInstance> chosen) {
     InstanceKey key = keyOf(chosen);
-    Call call = key == null ? null : balancer.begin(key, choiceFor(request));
-    if (call == null) {
-      return;
-    }
-    // A gateway reports on a WebSocket only when that closes, which is no sign of a slow instance.
-    if ("websocket".equalsIgnoreCase(Requests.header(request, "Upgrade"))) {
-      balancer.responded(call, Call.SWITCHING_PROTOCOLS);
-    }
-    openCalls.add(request, call);
-    if (Requests.attribute(request, Cancellation.ATTRIBUTE) instanceof Cancellation cancellation) {
-      cancellation.onCancel(() -> {
-        openCalls.remove(request);
-        balancer.end(call, Outcome.CANCELLED);
-      });
+    if (key != null) {
+      Handover.offer(new Attempts(this, request, key));
     }
   }
 
   @Override
   public void onComplete(CompletionContext<Object, ServiceInstance, Object> report) {
-    Call call = openCalls.remove(report.getLoadBalancerRequest());
+    Handover.withdraw();
     InstanceKey key = keyOf(report.getLoadBalancerResponse());
-    Completion completion = Completion.of(report);
-    if (call != null) {
-      if (completion.status() != Call.NO_STATUS) {
-        balancer.responded(call, completion.status());
-      }
-      balancer.end(call, completion.outcome());
-    } else if (key != null) {
-      balancer.report(key, completion.outcome()); // the call has expired
+    if (key != null && !Requests.attributes(report.getLoadBalancerRequest()).containsKey(Handover.TAKEN)) {
+      balancer.report(key, Completion.outcomeOf(report));
     }
-    if (key != null && completion.outcome().isFailure()) {
-      Requests.noteFailedInstance(report.getLoadBalancerRequest(), key);
-    }
+  }
+
+  /** Null if the instance is not listed. */
+  Call begin(InstanceKey key, Request<?> request) {
+    return balancer.begin(key, choiceFor(request));
+  }
+
+  /** How many instances the service has. */
+  int size() {
+    return roster.size();
+  }
+
+  /** An instance for a request that has failed at these, if Spring offers another. */
+  Mono<ServiceInstance> chooseOther(Request<?> request, List<InstanceKey> tried) {
+    return supplier.obtain().get(request).next().mapNotNull(list -> {
+      Offer offer = roster.offer(list);
+      InstanceKey last = tried.get(tried.size() - 1);
+      Set<InstanceKey> keys = new HashSet<>(offer.places().keySet());
+      tried.forEach(keys::remove);
+      keys.add(last); // so that a key goes where an ejection would send it
+      InstanceKey picked = balancer.pick(balancer.select(keys), choiceFor(request), last);
+      return picked == null || picked.equals(last) ? null : offer.instance(picked);
+    });
   }
 
   private ServiceInstance pick(List<ServiceInstance> list, Request<?> request) {
@@ -125,7 +133,7 @@ final class MusterLoadBalancer
     InstanceKey tried = Requests.failedInstance(request);
     ServiceInstance previous = Requests.previousInstance(request);
     // If Spring still offers the previous instance, it is the only one, or the application wants it.
-    if (previous != null && !offer.instances().containsKey(roster.keyOf(previous))) {
+    if (previous != null && !offer.places().containsKey(roster.keyOf(previous))) {
       tried = roster.keyOf(previous);
       among = roster.selectionWith(offer, tried);
     }
@@ -133,7 +141,12 @@ final class MusterLoadBalancer
     if (picked == null) {
       return list.get(0); // another thread has just read a list without any of these
     }
-    return offer.instances().getOrDefault(picked, previous);
+    Integer place = offer.places().get(picked);
+    if (place != null && !offer.stillHas(list, place)) {
+      roster.forgetOffer();
+      return pick(new ArrayList<>(list), request);
+    }
+    return place == null ? previous : offer.supplied()[place];
   }
 
   private Choice choiceFor(Request<?> request) {

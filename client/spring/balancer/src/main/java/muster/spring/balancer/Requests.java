@@ -1,26 +1,33 @@
 package muster.spring.balancer;
 
+import java.util.HashMap;
 import java.util.Map;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.loadbalancer.Request;
 import org.springframework.cloud.client.loadbalancer.RequestData;
 import org.springframework.cloud.client.loadbalancer.RequestDataContext;
 import org.springframework.cloud.client.loadbalancer.RetryableRequestContext;
+import org.springframework.http.HttpMethod;
 
 /** Reads the requests that Spring passes to a balancer. Any part of one can be missing, and is then null. */
 final class Requests {
-  private static final String FAILED_INSTANCE = Requests.class.getName() + ".failedInstance";
-
   private Requests() {}
+
+  static boolean isSafe(Request<?> request) {
+    RequestData data = dataOf(request);
+    return data != null
+        && (HttpMethod.GET.equals(data.getHttpMethod()) || HttpMethod.HEAD.equals(data.getHttpMethod()));
+  }
 
   static String header(Request<?> request, String name) {
     RequestData data = dataOf(request);
     return data == null || data.getHeaders() == null ? null : data.getHeaders().getFirst(name);
   }
 
-  static Object attribute(Request<?> request, String name) {
-    Map<String, Object> attributes = attributesOf(request);
-    return attributes == null ? null : attributes.get(name);
+  /** Never null. */
+  static Map<String, Object> attributes(Request<?> request) {
+    RequestData data = dataOf(request);
+    return data == null || data.getAttributes() == null ? new HashMap<>() : data.getAttributes();
   }
 
   /** The instance of the last attempt, if this is a retry by Spring's load balancer. */
@@ -30,24 +37,9 @@ final class Requests {
   }
 
   /** The gateways' filters for retries do not name the previous instance, but all attempts share the attributes. */
-  static void noteFailedInstance(Request<?> request, InstanceKey key) {
-    Map<String, Object> attributes = attributesOf(request);
-    if (attributes != null) {
-      try {
-        attributes.put(FAILED_INSTANCE, key);
-      } catch (UnsupportedOperationException expected) {
-        // WebClient's attributes are read-only, but its retry names the instance.
-      }
-    }
-  }
-
   static InstanceKey failedInstance(Request<?> request) {
-    return attribute(request, FAILED_INSTANCE) instanceof InstanceKey key ? key : null;
-  }
-
-  private static Map<String, Object> attributesOf(Request<?> request) {
-    RequestData data = dataOf(request);
-    return data == null ? null : data.getAttributes();
+    return attributes(request).get(Handover.TAKEN) instanceof Attempts earlier && earlier.hasFailed()
+        ? earlier.lastInstance() : null;
   }
 
   private static RequestData dataOf(Request<?> request) {

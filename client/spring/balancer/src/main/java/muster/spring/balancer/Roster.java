@@ -46,22 +46,21 @@ final class Roster {
     if (last != null && last.isOf(list)) {
       return last;
     }
-    Object[] supplied = list.toArray();
-    Map<InstanceKey, ServiceInstance> instances = new HashMap<>();
-    for (Object one : supplied) {
-      instances.putIfAbsent(Endpoints.keyOf((ServiceInstance) one), (ServiceInstance) one);
+    ServiceInstance[] supplied = list.toArray(ServiceInstance[]::new);
+    Map<InstanceKey, Integer> places = new HashMap<>();
+    for (int at = 0; at < supplied.length; at++) {
+      places.putIfAbsent(Endpoints.keyOf(supplied[at]), at);
     }
-    List<Endpoint> offered = instances.values().stream().map(Endpoints::read).toList();
     synchronized (this) {
-      admit(offered, instances);
-      lastOffer = new Offer(supplied, instances, select(instances.keySet()));
+      admit(places.values().stream().map(at -> supplied[at]).toList());
+      lastOffer = new Offer(list, supplied, places, select(places.keySet()));
       return lastOffer;
     }
   }
 
   /** The selection before Spring took out the instance that a retry follows. The keys of the others must not move. */
   synchronized Selection selectionWith(Offer offer, InstanceKey tried) {
-    Set<InstanceKey> keys = new HashSet<>(offer.instances().keySet());
+    Set<InstanceKey> keys = new HashSet<>(offer.places().keySet());
     keys.add(tried);
     return select(keys);
   }
@@ -97,7 +96,15 @@ final class Roster {
     if (!old.isEmpty()) {
       publish();
     }
-    lastOffer = null; // reading the next offer renews its instances
+    forgetOffer(); // reading the next offer renews its instances
+  }
+
+  void forgetOffer() {
+    lastOffer = null;
+  }
+
+  int size() {
+    return byAddress.size();
   }
 
   /** The key of an instance that Spring reports on. The MVC gateway reports it without its id. */
@@ -106,16 +113,17 @@ final class Roster {
     return instance.getInstanceId() == null ? byAddress.getOrDefault(key.address(), key) : key;
   }
 
-  private void admit(List<Endpoint> offered, Map<InstanceKey, ServiceInstance> instances) {
+  private void admit(List<ServiceInstance> offered) {
     long now = clock.getAsLong();
     boolean hasChanged = false;
-    for (Endpoint endpoint : offered) {
+    for (ServiceInstance instance : offered) {
+      Endpoint endpoint = Endpoints.read(instance);
       Endpoint before = endpoints.put(endpoint.key(), endpoint);
       if (before == null || unlisted.containsKey(endpoint.key())) {
         unlisted.put(endpoint.key(), now);
       }
       if (!endpoint.equals(before)) {
-        checkWeight(instances.get(endpoint.key()));
+        checkWeight(instance);
         hasChanged = true;
       }
     }

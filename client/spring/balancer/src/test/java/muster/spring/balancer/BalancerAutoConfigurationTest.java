@@ -30,16 +30,15 @@ import org.springframework.cloud.loadbalancer.support.ServiceInstanceListSupplie
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
 
-/** Goal: only the property turns the balancer on, and only in place of Spring's default. Method: real contexts. */
+/** Goal: the balancer is on, but only in place of Spring's default. Method: real contexts. */
 @ExtendWith(OutputCaptureExtension.class)
 class BalancerAutoConfigurationTest {
   private static final ServiceInstance BAD = new DefaultServiceInstance("bad", "orders", "h1", 80, false);
   private static final ServiceInstance GOOD =
       new DefaultServiceInstance("good", "orders", "h2", 80, false, Map.of("weight", "heavy"));
 
-  private final ApplicationContextRunner plain = new ApplicationContextRunner()
+  private final ApplicationContextRunner enabled = new ApplicationContextRunner()
       .withConfiguration(AutoConfigurations.of(LoadBalancerAutoConfiguration.class, BalancerAutoConfiguration.class));
-  private final ApplicationContextRunner enabled = plain.withPropertyValues("muster.balancer.enabled=true");
 
   /** It has Spring's name for the bean, and a condition as Nacos's has. */
   static class Own {
@@ -60,14 +59,21 @@ class BalancerAutoConfigurationTest {
   }
 
   @Test
-  void withoutThePropertyNothingChanges() {
-    for (ApplicationContextRunner runner : new ApplicationContextRunner[] {plain,
-        plain.withPropertyValues("muster.balancer.enabled=false", "muster.balancer.eject-after=0")}) {
-      runner.run(context -> {
-        assertThat(context.getBeanDefinitionNames()).noneMatch(name -> name.contains("muster"));
-        assertThat(balancerOf(context, "orders")).isInstanceOf(RoundRobinLoadBalancer.class);
-      });
-    }
+  void whenItIsOffNothingChanges() {
+    enabled.withPropertyValues("muster.balancer.enabled=false", "muster.balancer.eject-after=0").run(context -> {
+      assertThat(context.getBeanDefinitionNames()).noneMatch(name -> name.contains("muster"));
+      assertThat(balancerOf(context, "orders")).isInstanceOf(RoundRobinLoadBalancer.class);
+    });
+  }
+
+  @Test
+  void itTakesTheZoneThatTheApplicationStates() {
+    Map.of("eureka.instance.metadataMap.zone=a", "a", "spring.cloud.loadbalancer.zone=a", "a",
+        "spring.cloud.consul.discovery.instance-zone=a", "a", "spring.cloud.nacos.discovery.cluster-name=a", "a",
+        "spring.cloud.loadbalancer.zone=a,muster.balancer.zone=b", "b",
+        "spring.cloud.loadbalancer.zone=a,muster.balancer.zone=", "", "other=a", ""
+    ).forEach((settings, zone) -> enabled.withPropertyValues(settings.split(",")).run(context -> assertThat(
+        ((MusterLoadBalancer) balancerOf(context, "orders")).settings.zone()).as(settings).isEqualTo(zone)));
   }
 
   @Test
@@ -116,10 +122,9 @@ class BalancerAutoConfigurationTest {
   }
 
   @Test
-  void withoutSpringsLoadBalancerTheLogSaysWhatIsMissing(CapturedOutput log) {
+  void withoutSpringsLoadBalancerItIsOff() {
     enabled.withClassLoader(new FilteredClassLoader(LoadBalancerClientFactory.class))
-        .run(context -> assertThat(context).hasNotFailed());
-    assertThat(log).contains("no effect without spring-cloud-starter-loadbalancer");
+        .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(Feature.class));
   }
 
   @Test
@@ -136,6 +141,7 @@ class BalancerAutoConfigurationTest {
         "eject=10m", "muster.balancer.eject-max is 300000 ms, but it must be at least muster.balancer.eject",
         "warm-up=-1s", "muster.balancer.warm-up is -1000 ms",
         "warm-up=soon", "'muster.balancer.warm-up'",
+        "dead-after=-1s", "muster.balancer.dead-after is -1000 ms",
         "zome=a", "[muster.balancer.zome]",
         "services.s.policy=automatic", "[muster.balancer.services.s.policy]",
         "services.s.key-header=X User", "services.s.key-header is \"X User\", but it must be the name of an HTTP header"

@@ -28,27 +28,27 @@ class CompletionTest {
   }
 
   private static Outcome ofError(Throwable error) {
-    return Completion.of(new CompletionContext<>(Status.FAILED, error, null, null)).outcome();
+    return Completion.outcomeOf(new CompletionContext<>(Status.FAILED, error, null, null));
   }
 
-  private static Completion ofResponse(Object response) {
-    return Completion.of(new CompletionContext<>(Status.SUCCESS, null, null, null, response));
+  private static Outcome ofResponse(Object response) {
+    return Completion.outcomeOf(new CompletionContext<>(Status.SUCCESS, null, null, null, response));
   }
 
   @Test
   void theStatusDecidesAlthoughSpringReportsSuccess() {
     Map.of(200, Outcome.SUCCESS, 302, Outcome.SUCCESS, 429, Outcome.REJECTED, 500, Outcome.SERVER_ERROR,
         502, Outcome.TIMEOUT, 503, Outcome.TIMEOUT, 504, Outcome.TIMEOUT).forEach((status, outcome) -> {
-          Completion wanted = new Completion(outcome, status);
-          assertThat(ofResponse(new ResponseData(HttpStatusCode.valueOf(status), null, null, null))).isEqualTo(wanted);
-          assertThat(ofResponse(ServerResponse.status(status).build())).isEqualTo(wanted);
+          assertThat(ofResponse(new ResponseData(HttpStatusCode.valueOf(status), null, null, null))).isEqualTo(outcome);
+          assertThat(ofResponse(ServerResponse.status(status).build())).isEqualTo(outcome);
         });
-    assertThat(ofResponse("what the application's own request returns").outcome()).isEqualTo(Outcome.SUCCESS);
+    assertThat(ofResponse("what the application's own request returns")).isEqualTo(Outcome.SUCCESS);
   }
 
   @Test
   void anyCauseOfAnErrorDecides() {
     Map.of(new ConnectException(), Outcome.NOT_SENT,
+        new BindException("Permission denied"), Outcome.NOT_SENT,
         new SocketTimeoutException(), Outcome.TIMEOUT,
         new HttpTimeoutException("late"), Outcome.TIMEOUT,
         new ResponseStatusException(HttpStatus.GATEWAY_TIMEOUT, "late", new TimeoutException()), Outcome.TIMEOUT,
@@ -63,10 +63,17 @@ class CompletionTest {
   void theCallersOwnFaultsSayNothingAboutAnInstance() {
     Exception ring = new Exception();
     ring.initCause(new Exception(ring));
-    for (Throwable error : new Throwable[] {new IllegalArgumentException(), new BindException(), ring, null,
+    for (Throwable error : new Throwable[] {new IllegalArgumentException(), ring, null,
         new FileNotFoundException(), new SocketException("Too many open files"), new PoolAcquireTimeoutException()}) {
       assertThat(ofError(error)).isEqualTo(Outcome.CALLER_ERROR);
     }
+  }
+
+  @Test
+  void failureToConnectAfterBrokenConnectionMayHaveBeenSent() {
+    ConnectException second = new ConnectException();
+    second.addSuppressed(new SocketException("Connection reset"));
+    assertThat(ofError(second)).isEqualTo(Outcome.NETWORK_ERROR);
   }
 
   @Test

@@ -4,11 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.netflix.appinfo.InstanceInfo;
 import java.net.URI;
+import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -29,7 +31,9 @@ import org.springframework.cloud.netflix.eureka.EurekaServiceInstance;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpMethod;
 import org.springframework.http.HttpStatusCode;
+import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 
 /**
  * Goal: the rules hold although Spring's lists are filtered, and its reports incomplete. Method: the test plays
@@ -85,11 +89,14 @@ class MusterLoadBalancerTest {
   }
 
   private static Request<Object> request(String... header) {
-    return request(null, Map.of(), header);
+    return request(null, new HashMap<>(), header);
   }
 
+  /** Without a watchdog, since no host here exists. */
   private MusterLoadBalancer balancer(String... settings) {
-    return new MusterLoadBalancer("orders", Settings.of(settings), () -> supplier, () -> now, () -> ejections++);
+    String[] all = Stream.concat(Stream.of("connect-timeout=0", "dead-after=0"), Stream.of(settings))
+        .toArray(String[]::new);
+    return new MusterLoadBalancer("orders", Settings.of(all), () -> supplier, () -> now, () -> ejections++);
   }
 
   private ServiceInstance choose(Request<Object> request) {
@@ -110,6 +117,20 @@ class MusterLoadBalancerTest {
   private void call(Request<Object> request, ServiceInstance instance, long millis, int status) {
     balancer.onStartRequest(request, new DefaultResponse(instance));
     now += millis * 1_000_000;
+    complete(request, instance, status);
+  }
+
+  /** Sends as an adapter does. */
+  private Mono<String> send(Request<Object> request, ServiceInstance instance, Function<Attempt, Mono<String>> sender) {
+    balancer.onStartRequest(request, new DefaultResponse(instance));
+    return Handover.take(instance.getUri()).send(instance.getUri(), () -> false, sender);
+  }
+
+  private void respond(Request<Object> request, ServiceInstance instance, long millis, int status) {
+    send(request, instance, attempt -> Mono.fromRunnable(() -> {
+      now += millis * 1_000_000;
+      attempt.responded(status);
+    })).block();
     complete(request, instance, status);
   }
 
@@ -303,7 +324,7 @@ class MusterLoadBalancerTest {
   void theRetryOfGatewaysAvoidsTheInstanceThatFailedUnlessItIsAlone() {
     Map<String, Object> attributes = new HashMap<>();
     picks(1);
-    call(request(null, attributes), A, 1, 500);
+    respond(request(null, attributes), A, 1, 500);
     assertThat(picks(100, () -> request(null, attributes))).containsOnlyKeys("b", "c");
     filtered = List.of(A);
     assertThat(choose(request(null, attributes))).isSameAs(A);
@@ -312,36 +333,44 @@ class MusterLoadBalancerTest {
   @Test
   void overdueCancellationsEject() {
     picks(1);
-    call(request(), B, 10, 200);
+    respond(request(), B, 10, 200);
     for (int number = 0; number < 3; number++) {
-      Cancellation cancellation = new Cancellation();
-      balancer.onStartRequest(request(null, Map.of(Cancellation.ATTRIBUTE, cancellation)), new DefaultResponse(A));
+      Disposable call = send(request(), A, attempt -> Mono.never()).subscribe();
       now += 100_000_000;
-      cancellation.cancel();
+      call.dispose();
     }
     assertThat(ejections).isEqualTo(1);
   }
 
   @Test
-  void failuresCountAlthoughTheirCallsHaveExpired() {
+  void springsReportDoesNotCountAgainAfterThatOfAnAdapter() {
     picks(1);
-    List<Request<Object>> requests = List.of(request(), request(), request());
-    requests.forEach(one -> balancer.onStartRequest(one, new DefaultResponse(A)));
-    now += 2 * OpenCalls.AGE_MAX_NANOS;
-    call(request(), B, 10, 200);
-    requests.forEach(one -> complete(one, A, 504));
+    respond(request(), A, 1, 500);
+    respond(request(), A, 1, 500);
+    assertThat(ejections).isZero();
+    respond(request(), A, 1, 500);
     assertThat(ejections).isEqualTo(1);
   }
 
   @Test
-  void openWebSocketsAreNoSignOfTrouble() {
-    picks(1);
-    IntStream.range(0, 20).forEach(number ->
-        balancer.onStartRequest(request("Upgrade", "websocket"), new DefaultResponse(A)));
-    now += 5_000_000_000L;
-    assertThat(picks(30)).containsEntry("a", 10);
-    IntStream.range(0, 20).forEach(number -> balancer.onStartRequest(request(), new DefaultResponse(A)));
-    now += 5_000_000_000L;
-    assertThat(picks(30)).doesNotContainKey("a");
+  void pickDoesNotReadTheListWhileItIsTheSame() {
+    int[] reads = {0};
+    List<ServiceInstance> many = IntStream.range(0, 1000).mapToObj(number -> instance("i" + number)).toList();
+    whole = new AbstractList<>() {
+      @Override
+      public ServiceInstance get(int at) {
+        reads[0]++;
+        return many.get(at);
+      }
+
+      @Override
+      public int size() {
+        return many.size();
+      }
+    };
+    picks(2);
+    reads[0] = 0;
+    assertThat(picks(100)).hasSize(100);
+    assertThat(reads[0]).isEqualTo(100);
   }
 }

@@ -4,13 +4,17 @@ import java.time.Duration;
 import muster.interop.Client;
 import muster.interop.GatewayClient;
 import org.springframework.cloud.client.loadbalancer.LoadBalanced;
+import org.springframework.cloud.client.loadbalancer.reactive.LoadBalancedExchangeFilterFunction;
 import org.springframework.cloud.gateway.route.RouteLocator;
 import org.springframework.cloud.gateway.route.builder.RouteLocatorBuilder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
+import org.springframework.http.client.reactive.JdkClientHttpConnector;
 import org.springframework.http.client.reactive.ReactorClientHttpConnector;
+import org.springframework.web.reactive.function.client.ExchangeFilterFunction;
 import org.springframework.web.reactive.function.client.WebClient;
+import reactor.core.publisher.Mono;
 import reactor.netty.http.client.HttpClient;
 
 /**
@@ -20,7 +24,7 @@ import reactor.netty.http.client.HttpClient;
 @Configuration(proxyBeanMethods = false)
 class ReactiveClients {
   private static int patienceMs(Environment environment) {
-    return GatewayClient.retries(environment) ? 10_000 : 1000;
+    return GatewayClient.retries(environment) || Client.timeLimit(environment) == null ? 30_000 : 1000;
   }
 
   @Bean(defaultCandidate = false)
@@ -33,10 +37,42 @@ class ReactiveClients {
 
   @Bean("WebClient")
   Client webClient(@LoadBalanced WebClient.Builder builder, Environment environment) {
-    WebClient client = builder.build();
+    return clientOf(builder.build(), environment);
+  }
+
+  /** A filter turns each error status into a bare exception. */
+  @Bean("WebClient-checking")
+  Client checkingWebClient(@LoadBalanced WebClient.Builder builder, Environment environment) {
+    return clientOf(builder.clone().filter(ExchangeFilterFunction.ofResponseProcessor(response ->
+        response.statusCode().isError() ? response.releaseBody().then(Mono.error(new IllegalStateException("bad")))
+            : Mono.just(response))).build(), environment);
+  }
+
+  /** Made by hand, with the JDK's HttpClient. */
+  @Bean("WebClient-JDK")
+  Client handMadeWebClient(LoadBalancedExchangeFilterFunction balancer, Environment environment) {
+    var jdk = java.net.http.HttpClient.newBuilder().version(java.net.http.HttpClient.Version.HTTP_1_1).build();
+    return clientOf(
+        WebClient.builder().clientConnector(new JdkClientHttpConnector(jdk)).filter(balancer).build(), environment);
+  }
+
+  /** Opens a WebSocket through the gateway, and returns its first message. */
+  @Bean("WebSocket")
+  Client webSocket(Environment environment) {
+    return (service, headers) -> {
+      String url = "ws://127.0.0.1:" + environment.getProperty("local.server.port") + "/" + service;
+      return HttpClient.newConnection().websocket().uri(url).handle((in, out) -> in.receive().asString()).next()
+          .single().block(Duration.ofSeconds(30));
+    };
+  }
+
+  private static Client clientOf(WebClient client, Environment environment) {
     Duration patience = Duration.ofMillis(patienceMs(environment));
     return (service, headers) -> {
-      WebClient.RequestHeadersSpec<?> request = client.get().uri("http://" + service + "/");
+      WebClient.RequestBodySpec request = client.method(Client.method(headers)).uri("http://" + service + "/");
+      if (Client.body(headers) != null) {
+        request.bodyValue(Client.body(headers));
+      }
       headers.forEach((name, value) -> {
         if (name.equals("Cookie")) {
           request.cookie(value.split("=")[0], value.split("=")[1]);
