@@ -86,6 +86,8 @@ def before_call(context, case, kwargs):
     if (case.query and case.operation.definition.raw.get("operationId") == "orphanedOverrides"
             and case.query.keys() & {"host", "address"} and case.meta and case.meta.generation.mode.is_positive):
         case.query = {name: case.query[name] for name in ("host", "address") if name in case.query}  # no pages of these
+    if case.query and case.query.get("all") in (True, "true") and case.meta and case.meta.generation.mode.is_positive:
+        case.query = {name: value for name, value in case.query.items() if name not in ("owner", "reason")}  # exclusive
     if within_limits(case.body) != case.body:  # after any assignment, schemathesis takes a missing body for a wrong one
         case.body = within_limits(case.body)
     if case.operation.definition.raw.get("operationId") not in ("register", "registerNew") or not isinstance(case.body, dict):
