@@ -79,8 +79,8 @@ class Instance:
         self.server = in_loop(LOOP.create_server(lambda: Connection(self), "127.0.0.1", self.port, reuse_port=True))
 
     def set_fault(self, fault):
-        """A key of RESPONSES, "hang", "no HTTP", or "drop" for each connection that has a request. These last: "refuse",
-        "die", which refuses once it has a request, and "silent", with which all packets to it vanish."""
+        """A key of RESPONSES, "hang", "no HTTP", or "drop" for each connection that has a request. These last:
+        "refuse", "die", which refuses once it has a request, and "silent", with which all packets to it vanish."""
         in_loop(self._set_fault(fault))
 
     async def _set_fault(self, fault):

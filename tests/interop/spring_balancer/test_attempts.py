@@ -34,7 +34,8 @@ class EachClient:
             else:
                 name, (_, good) = self.spoilt_service(client, "refuse")
             self.assertEqual(self.caller.call(client, name, CALLS, header, "N"), [good.name] * CALLS)
-        self.play(scene, self.clients, ("X-Get", *POSTS))
+        # A first call to another service stalls Netty, which then writes into connections before it sees them closed.
+        self.play(scene, self.clients, ("X-Get", *POSTS), at_a_time=1)
 
     def test_so_does_one_whose_route_is_closed(self):
         def scene(client, route):

@@ -80,7 +80,7 @@ final class Attempt {
 
   /** What the application gets for an attempt that was aborted. */
   IOException silence(Throwable cause) {
-    return new IOException("The host of " + instance.address() + " accepts no connection, and sends no response", cause);
+    return new IOException("The host of " + instance.address() + " answers neither this request nor a probe", cause);
   }
 
   /** Ends the attempt with the head of the response. */

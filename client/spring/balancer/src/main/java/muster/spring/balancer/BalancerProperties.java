@@ -15,7 +15,8 @@ import org.springframework.core.env.Environment;
 /** The settings, which README.md describes. A bad value or an unknown name stops the application's start. */
 @ConfigurationProperties(prefix = "muster.balancer", ignoreUnknownFields = false)
 record BalancerProperties(@DefaultValue("true") boolean enabled, @DefaultValue("") String zone,
-    @DefaultValue("true") boolean retries, @DefaultValue("4s") @DurationUnit(ChronoUnit.SECONDS) Duration connectTimeout,
+    @DefaultValue("true") boolean retries,
+    @DefaultValue("4s") @DurationUnit(ChronoUnit.SECONDS) Duration connectTimeout,
     @DefaultValue("8s") @DurationUnit(ChronoUnit.SECONDS) Duration deadAfter,
     @DefaultValue("0") @DurationUnit(ChronoUnit.SECONDS) Duration warmUp, @DefaultValue("3") int ejectAfter,
     @DefaultValue("10s") @DurationUnit(ChronoUnit.SECONDS) Duration eject,

@@ -14,10 +14,12 @@ import org.springframework.cloud.gateway.filter.GlobalFilter;
 import org.springframework.cloud.gateway.filter.OrderedGatewayFilter;
 import org.springframework.cloud.gateway.filter.ReactiveLoadBalancerClientFilter;
 import org.springframework.cloud.gateway.filter.factory.RetryGatewayFilterFactory;
+import org.springframework.cloud.gateway.filter.factory.RetryGatewayFilterFactory.RetryConfig;
 import org.springframework.cloud.gateway.route.Route;
 import org.springframework.core.Ordered;
 import org.springframework.core.io.buffer.DataBuffer;
 import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpMethod;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.server.reactive.ServerHttpRequest;
 import org.springframework.http.server.reactive.ServerHttpRequestDecorator;
@@ -81,11 +83,15 @@ final class FluxGatewayCalls implements GlobalFilter, Ordered {
 
   private static boolean hasRetryFilter(ServerWebExchange exchange) {
     Route route = exchange.getAttribute(GATEWAY_ROUTE_ATTR);
-    return route != null && route.getFilters().stream().anyMatch(FluxGatewayCalls::isRetry);
+    HttpMethod method = exchange.getRequest().getMethod();
+    return route != null && route.getFilters().stream().anyMatch(filter -> retries(filter, method));
   }
 
-  private static boolean isRetry(GatewayFilter filter) {
-    return filter instanceof OrderedGatewayFilter ordered ? isRetry(ordered.getDelegate())
-        : filter.getClass().getNestHost() == RetryGatewayFilterFactory.class;
+  private static boolean retries(GatewayFilter filter, HttpMethod method) {
+    if (filter instanceof OrderedGatewayFilter ordered) {
+      return retries(ordered.getDelegate(), method);
+    }
+    return filter.getClass().getNestHost() == RetryGatewayFilterFactory.class
+        && !(Fields.read(filter, "val$retryConfig") instanceof RetryConfig own && !own.getMethods().contains(method));
   }
 }

@@ -8,7 +8,7 @@ import java.util.Map;
  * balancer of the chosen instance right before it calls the client, on the same thread.
  */
 final class Handover {
-  /** A request has this attribute if an adapter reports on it. The value is its last Attempts, where that can be set. */
+  /** A request has this attribute if an adapter reports on it. The value is its last Attempts, or else true. */
   static final String TAKEN = Handover.class.getName() + ".taken";
   /** Only for the MVC gateway, whose circuit breaker runs the rest of a route on another thread. */
   static final String OFFERED = Handover.class.getName() + ".offered";

@@ -10,6 +10,7 @@ import org.springframework.cloud.gateway.route.builder.RouteLocatorBuilder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
+import org.springframework.http.HttpMethod;
 import org.springframework.http.client.reactive.JdkClientHttpConnector;
 import org.springframework.http.client.reactive.ReactorClientHttpConnector;
 import org.springframework.web.reactive.function.client.ExchangeFilterFunction;
@@ -95,7 +96,8 @@ class ReactiveClients {
     for (String service : GatewayClient.services(environment)) {
       routes.route(service, route -> route.path("/" + service)
           .filters(filters -> GatewayClient.retries(environment)
-              ? filters.retry(1).metadata("response-timeout", 1000) : filters)
+              ? filters.retry(1).metadata("response-timeout", 1000)
+              : filters.retry(config -> config.setMethods(HttpMethod.PATCH))) // this leaves GETs to muster
           .uri("lb://" + service));
     }
     return routes.build();
