@@ -15,7 +15,8 @@ func (b *balancer) automatic(of *kind, usable *pool, how choice, known evidence)
 	}
 	if near := of.near.without(how.except); b.staysInZone(near, usable) {
 		own := b.unlessHarmful(near.inTurn(&of.nearTurn), near, known)
-		if better := b.firstOrBetter(own, usable, known); !wouldOverload(own, better) {
+		better := b.firstOrBetter(own, usable, known)
+		if better != own && !wouldOverload(own, better) && b.rng.uniform(0, 1) < known.leavingShare(own, better) {
 			return better
 		}
 		return own

@@ -204,6 +204,7 @@ func checkAutomatic(t *testing.T, text []byte, random *fixed) {
 			Outcome                  Outcome
 			Times, Status, Turns     int
 			Harm, Difference, Points *float64
+			LeavingShare             *float64 `json:"leaving_share"`
 		}
 	}
 	decode(t, text, &one)
@@ -236,6 +237,7 @@ func checkAutomatic(t *testing.T, text []byte, random *fixed) {
 		}
 		check("harm", known.harm(first, second), step.Harm)
 		check("difference", known.difference(first, second), step.Difference)
+		check("leaving share", known.leavingShare(first, second), step.LeavingShare)
 		check("number of points", float64(first.points), step.Points)
 	}
 }

@@ -20,6 +20,9 @@ const (
 	canaryRatio   = 4 // of weights
 
 	strainedFailureRate = 0.1001 // A little above a tenth, so that rounding does not decide.
+	scoutingShare       = 0.02   // of the calls leave a healthy zone
+	scoutingMemory      = time.Minute
+	freshRefusal        = 2 * time.Second
 )
 
 // mayMove keeps calls from an endpoint that refuses them at once, and so only seems idle.
@@ -84,6 +87,41 @@ func (e evidence) difference(first, second *target) float64 {
 	slower := e.excessLength(&first.traffic) - e.excessLength(&second.traffic)
 	counted := math.Max(0, math.Abs(slower)-math.Abs(math.Log(first.weight/second.weight)))
 	return e.trouble(first, second) - e.trouble(second, first) + math.Copysign(counted, slower)
+}
+
+// leavingShare returns how many calls may leave the caller's zone, of those that find its endpoint busier than the
+// second one.
+func (e evidence) leavingShare(first, second *target) float64 {
+	own, other := &first.traffic, &second.traffic
+	if e.hangs(first, second) || e.failsMore(own, other) {
+		return 1
+	}
+	trust := other.length.count / (other.length.count + 1) * math.Exp(float64(other.measuredAt-e.now)/float64(scoutingMemory))
+	expected := own.base.value + (other.length.value-own.base.value)*trust
+	return min(scoutingShare*math.Exp(4*max(slowerBy(e.nextLength(own), expected), 0)), 1)
+}
+
+func (e evidence) hangs(first, second *target) bool {
+	silentMs := (e.now - first.traffic.silentSince).Seconds() * 1000
+	return e.pile(first, second) > 0 && silentMs*float64(first.traffic.unanswered) > 2*math.Exp(e.service.longest)
+}
+
+func (e evidence) failsMore(own, other *traffic) bool {
+	tolerated := strainedFailureRate
+	if refusedAt := e.service.limitUntil - refusalMemory; e.now-refusedAt < freshRefusal {
+		tolerated = 0
+	}
+	return own.failures.value > other.failures.value+tolerated || e.failing(own, other.failures) > 0
+}
+
+func (e evidence) nextLength(t *traffic) float64 {
+	switch {
+	case 2*t.unanswered > t.waiting: // a burst begins
+		return min(t.length.value, e.service.length.value)
+	case float64(t.waiting) > 1.5*t.crowd.value+2: // a queue grows
+		return max(t.length.value, t.lastLength)
+	}
+	return t.length.value
 }
 
 func (e evidence) trouble(first, second *target) float64 {

@@ -71,7 +71,7 @@ export interface Settings {
   ejectMs: number;
   /** Maximum length of an ejection. Default: 300000. */
   ejectMaxMs: number;
-  /** `automatic` prefers the instances of this zone, until they are twice as busy as others. Default: null. */
+  /** `automatic` prefers the instances of this zone, unless they fail, hang or are slower than others. Default: null. */
   zone?: string | null;
   /** The name under which nodes show this program as a caller. Default: null, the services that it has registered. */
   callerName?: string | null;

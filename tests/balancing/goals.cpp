@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cmath>
+#include <format>
 
 #include "tests/balancing/keys.hpp"
 #include "tests/balancing/queues.hpp"
@@ -104,6 +105,65 @@ void add_two_servers(std::vector<Goal>& goals) {
   add("the same in the caller's zone", -3, busy);
 }
 
+/// The calls that go to the callers' zone from 11 s on, in percent.
+double staying(const Scenario& scenario, std::uint64_t seed) {
+  const Result result = simulate(scenario, automatic, seed);
+  double share = 0;
+  for (std::size_t server = 0; server + scenario.far_servers < scenario.servers; ++server)
+    share += result.share(server, step_at(11s), result.steps.size());
+  return 100 * share;
+}
+
+void add_healthy_zone(std::vector<Goal>& goals, std::size_t near_servers) {
+  const auto add = [&](const std::string& load, const Scenario& scenario) {
+    const std::string title = std::format("healthy zone of {}, {}: calls that stay, %", near_servers, load);
+    goals.push_back({quick, "Z1", title, 90, true, [=](auto seed) { return staying(scenario, seed); }});
+  };
+  for (const std::size_t open : {16U, 200U}) {
+    Scenario scenario = two_zones(near_servers);
+    scenario.concurrency = open;
+    add(std::format("{} calls open", open), scenario);
+  }
+  Scenario scenario = two_zones(near_servers);
+  scenario.burst = 50;
+  add("bursts of 50", scenario);
+  scenario = two_zones(near_servers);
+  scenario.rate = 60;
+  scenario.service = [](std::size_t, Duration, Random& random) { return random.uniform() < 0.3 ? 160ms : 3ms; };
+  add("calls of 3 and of 160 ms", scenario);
+  scenario = two_zones(near_servers);
+  scenario.service = [](std::size_t, Duration now, Random& random) {
+    return times(now < 10s ? 10ms : 50ms, random.exponential());
+  };
+  add("all zones become five times slower", scenario);
+}
+
+void add_troubled_zone(std::vector<Goal>& goals, std::size_t near_servers) {
+  const auto add_failed = [&](const char* trouble, double limit, const Scenario& scenario) {
+    goals.push_back({quick, "Z2", std::format("zone of {} {}: failed calls, %", near_servers, trouble), limit, false,
+                     [=](auto seed) { return 100 * simulate(scenario, automatic, seed).failed_part(); }});
+  };
+  const auto slowed_to = [near_servers](Duration length) {
+    Scenario scenario = two_zones(near_servers);
+    scenario.service = [=](std::size_t server, Duration now, Random& random) {
+      return times(server < near_servers && now >= 10s ? length : 50ms, random.exponential());
+    };
+    return scenario;
+  };
+  goals.push_back({quick, "Z2", std::format("zone of {} becomes five times slower: calls that stay, %", near_servers),
+                   33, false, [slow = slowed_to(250ms)](auto seed) { return staying(slow, seed); }});
+  add_failed("hangs", 1.5, slowed_to(1000s));
+  Scenario scenario = two_zones(near_servers);
+  scenario.fails = [=](std::size_t server, Duration now) { return server < near_servers && now >= 10s; };
+  add_failed("fails", 0.2, scenario);
+  scenario = two_zones(near_servers);
+  scenario.workers = 6 / near_servers;
+  scenario.callers = 10;
+  scenario.rate = 60;
+  scenario.peak = 4;
+  add_failed("gets twice what it can take for 10 s", 0.5, scenario);
+}
+
 void add_speed(std::vector<Goal>& goals) {
   const auto add = [&goals](const char* id, const char* title, double limit, const auto& measure_it) {
     goals.push_back({speed, id, title, limit, false, [measure_it](auto) { return measure_it(); }});
@@ -135,9 +195,7 @@ std::vector<Goal> goals() {
     goals.push_back({kind, id, title, limit, false, measure_it});
   };
   const auto add_at_least = [&goals](Goal::Kind kind, const char* id, const char* title, double limit,
-                                     auto measure_it) {
-    goals.push_back({kind, id, title, limit, true, measure_it});
-  };
+                                     auto measure_it) { goals.push_back({kind, id, title, limit, true, measure_it}); };
 
   add(slow, "G3", "the same: keys that move / keys that it had", 1.01, [](auto seed) {
     const Moved moved = move_keys(consistent_hash, 1000, seed);
@@ -152,6 +210,10 @@ std::vector<Goal> goals() {
   add_different_servers(goals, "automatic", automatic, 29, 200);  // twice the figures of 0.2.0
   add_gains(goals);
   add_two_servers(goals);
+  for (const std::size_t near_servers : {1U, 2U}) {
+    add_healthy_zone(goals, near_servers);
+    add_troubled_zone(goals, near_servers);
+  }
 
   for (const double load : {0.7, 0.9, 0.95}) {
     const std::string title = "queues, load " + std::to_string(std::lround(100 * load)) +

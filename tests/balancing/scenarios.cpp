@@ -169,4 +169,16 @@ Scenario one_of_two_fails(double load) {
   return scenario;
 }
 
+Scenario two_zones(std::size_t near_servers) {
+  Scenario scenario;
+  scenario.zone = "near";
+  scenario.far_servers = 4;
+  scenario.servers = near_servers + scenario.far_servers;
+  scenario.rate = 200;
+  scenario.length = 40s;
+  scenario.limit = 1s;
+  scenario.service = [](std::size_t, Duration, Random& random) { return times(50ms, random.exponential()); };
+  return scenario;
+}
+
 }  // namespace muster::balancing

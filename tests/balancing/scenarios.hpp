@@ -42,5 +42,8 @@ Scenario weak_return();
 Scenario one_of_two_hangs(double load);
 /// One of two servers fails a tenth of its requests instead, from 10 s on.
 Scenario one_of_two_fails(double load);
+/// So many servers are in the callers' zone, and four in another one. Each handles any number of requests at once, in
+/// 50 ms on average. There are 200 calls a second.
+Scenario two_zones(std::size_t near_servers);
 
 }  // namespace muster::balancing

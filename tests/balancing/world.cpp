@@ -68,7 +68,7 @@ class World {
       endpoints[i].id = std::to_string(i);
       endpoints[i].status = Status::up;
       endpoints[i].address = "server";
-      endpoints[i].zone = scenario.zone;
+      endpoints[i].zone = i + scenario.far_servers < scenario.servers ? scenario.zone : "far";
       endpoints[i].port = static_cast<std::uint16_t>(i + 1);
       if (!scenario.weights.empty()) endpoints[i].weight = scenario.weights[i];
       if (i + scenario.big_servers >= scenario.servers) endpoints[i].metadata = {{"group", "big"}};

@@ -65,9 +65,10 @@ struct Scenario {
   Outcome failure = Outcome::network_error;  ///< What callers report if a server `fails`,
   Outcome given_up = Outcome::timeout;       ///< and at the `limit`.
 
-  std::string zone;       ///< Of all callers and servers.
-  bool ejections = true;  ///< Balancers eject servers that fail.
-  bool has_steps = true;  ///< Else the result has one step for all the time, which is quicker if calls are rare.
+  std::string zone;             ///< Of all callers and servers,
+  std::size_t far_servers = 0;  ///< except so many at the end of the list.
+  bool ejections = true;        ///< Balancers eject servers that fail.
+  bool has_steps = true;        ///< Else the result has one step for all the time, which is quicker if calls are rare.
 
   /// So many of the callers send only big requests, which take twenty times as long. They do not count in the result.
   std::size_t big_callers = 0;

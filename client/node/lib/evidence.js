@@ -17,6 +17,9 @@ const FIRST_CALL_MS = 200; // stands for the usual length of an endpoint with fe
 const MANY_CALLS = 5;
 const CANARY_RATIO = 4; // of weights
 const STRAINED_FAILURE_RATE = 0.1001; // A little above a tenth, so that rounding does not decide.
+const SCOUTING_SHARE = 0.02; // of the calls leave a healthy zone
+const SCOUTING_MEMORY_MS = 60_000;
+const FRESH_REFUSAL_MS = 2000;
 
 /**
  * An endpoint that refuses calls at once only seems idle.
@@ -57,6 +60,7 @@ export const wouldOverload = (first, second) => {
 export class Evidence {
   #usual;
   #longest;
+  #isFull;
   #now;
 
   /**
@@ -65,6 +69,7 @@ export class Evidence {
    */
   constructor(service, now) {
     this.isAtLimit = now - service.refusedAt < REFUSAL_MEMORY_MS;
+    this.#isFull = now - service.refusedAt < FRESH_REFUSAL_MS;
     this.#usual = service.length.value;
     this.#longest = service.longest;
     this.#now = now;
@@ -96,6 +101,38 @@ export class Evidence {
     const tolerated = Math.abs(Math.log(first.currentWeight / second.currentWeight));
     const counted = Math.sign(slower) * Math.max(Math.abs(slower) - tolerated, 0);
     return this.#trouble(first, second) - this.#trouble(second, first) + counted;
+  }
+
+  /**
+   * How many calls may leave the caller's zone, of those that find its endpoint busier than the second one.
+   * @type {(first: Target, second: Target) => number}
+   */
+  leavingShare(first, second) {
+    const [own, other] = [first.history, second.history];
+    if (this.#hangs(first, second) || this.#failsMore(own, other)) return 1;
+    const ageMs = this.#now - other.measuredAt;
+    const trust = (other.length.count / (other.length.count + 1)) * Math.exp(-ageMs / SCOUTING_MEMORY_MS);
+    const expected = own.base.value + (other.length.value - own.base.value) * trust;
+    return Math.min(SCOUTING_SHARE * Math.exp(4 * Math.max(slowerBy(this.#nextLength(own), expected), 0)), 1);
+  }
+
+  /** @type {(first: Target, second: Target) => boolean} */
+  #hangs(first, second) {
+    const { silentSince, unanswered } = first.history;
+    return this.#pile(first, second) > 0 && (this.#now - silentSince) * unanswered > 2 * Math.exp(this.#longest);
+  }
+
+  /** @type {(own: History, other: History) => boolean} */
+  #failsMore(own, other) {
+    const tolerated = this.#isFull ? 0 : STRAINED_FAILURE_RATE;
+    return own.failures.value > other.failures.value + tolerated || this.#failing(own, other.failures) > 0;
+  }
+
+  /** @param {History} history */
+  #nextLength({ waiting, unanswered, crowd, length, lastLength }) {
+    if (2 * unanswered > waiting) return Math.min(length.value, this.#usual); // a burst begins
+    const queueGrows = waiting > 1.5 * crowd.value + 2;
+    return queueGrows ? Math.max(length.value, lastLength) : length.value;
   }
 
   /** @type {(first: Target, second: Target) => number} */

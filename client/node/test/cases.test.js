@@ -163,6 +163,7 @@ const checks = {
       const [a, b, evidence] = [balancer.target('a'), balancer.target('b'), new Evidence(group.service, clock.now())];
       assert.ok(evidence.isSuspect(a.history) || evidence.harm(a, b) <= 0);
       const found = { harm: evidence.harm(a, b), difference: evidence.difference(a, b), points: a.points };
+      found.leaving_share = evidence.leavingShare(a, b);
       for (const [name, value] of Object.entries(found)) {
         assert.ok(Math.abs(value - (step[name] ?? value)) <= 0.03, `the ${name} is ${value} in ${JSON.stringify(step)}`);
       }

@@ -169,7 +169,9 @@ class Balancer:
         if zone and self._uses_zone(group.pool(secure, now, zone), pool):
             own = group.automatic(secure, evidence, zone)
             better = pool.first_or_better(own, evidence)
-            return own if would_overload(own, better) else better
+            if better.load is own.load or would_overload(own, better):
+                return own
+            return better if self._rng.random() < evidence.leaving_share(own, better) else own
         return group.automatic(secure, evidence)
 
     def _skips_turn(self, evidence: Evidence) -> bool:

@@ -14,6 +14,9 @@ FIRST_CALL_MS = 200   # stands for the usual length of an endpoint with few call
 MANY_CALLS = 5
 CANARY_RATIO = 4      # of weights
 STRAINED_FAILURE_RATE = 0.1001  # A little above a tenth, so that rounding does not decide.
+SCOUTING_SHARE = 0.02  # of the calls leave a healthy zone
+SCOUTING_MEMORY_MS = 60_000
+FRESH_REFUSAL_MS = 2000
 
 
 class Weighted(NamedTuple):
@@ -82,6 +85,30 @@ class Evidence(NamedTuple):
         slower = self._excess_length(first.load) - self._excess_length(second.load)
         counted = max(abs(slower) - abs(math.log(first.weight / second.weight)), 0)
         return self._trouble(first, second) - self._trouble(second, first) + math.copysign(counted, slower)
+
+    def leaving_share(self, first: Weighted, second: Weighted) -> float:
+        """How many calls may leave the caller's zone, of those that find its endpoint busier than the second one."""
+        own, other = first.load, second.load
+        if self._hangs(first, second) or self._fails_more(own, other):
+            return 1
+        age_ms = self.now - other.measured_at
+        trust = other.length.count / (other.length.count + 1) * math.exp(-age_ms / SCOUTING_MEMORY_MS)
+        expected = own.base.value + (other.length.value - own.base.value) * trust
+        return min(SCOUTING_SHARE * math.exp(4 * max(_slower_by(self._next_length(own), expected), 0)), 1)
+
+    def _hangs(self, first: Weighted, second: Weighted) -> bool:
+        silent_ms, longest_ms = self.now - first.load.silent_since, math.exp(self.service.longest)
+        return self._pile(first, second) > 0 and silent_ms * first.load.unanswered > 2 * longest_ms
+
+    def _fails_more(self, own: Load, other: Load) -> bool:
+        tolerated = 0 if self.now - self.service.refused_at < FRESH_REFUSAL_MS else STRAINED_FAILURE_RATE
+        return own.failures.value > other.failures.value + tolerated or self._failing(own, other.failures) > 0
+
+    def _next_length(self, load: Load) -> float:
+        if 2 * load.unanswered > load.waiting:  # a burst begins
+            return min(load.length.value, self.service.length.value)
+        queue_grows = load.waiting > 1.5 * load.crowd.value + 2
+        return max(load.length.value, load.last_length) if queue_grows else load.length.value
 
     def _trouble(self, first: Weighted, second: Weighted) -> float:
         return self._failing(first.load, second.load.failures) + self._pile(first, second)

@@ -215,7 +215,8 @@ class SharedCases(unittest.TestCase):
             a, b = (Weighted(balancer.load(name), found[name].weight) for name in "ab")
             evidence = Evidence(balancer._groups[()].service, self.clock.time)
             self.assertTrue(evidence.is_suspect(a.load) or evidence.harm(a, b) <= 0, step)
-            seen = {"harm": evidence.harm(a, b), "difference": evidence.difference(a, b), "points": a.load.points}
+            seen = {"harm": evidence.harm(a, b), "difference": evidence.difference(a, b), "points": a.load.points,
+                    "leaving_share": evidence.leaving_share(a, b)}
             for name, value in seen.items():
                 self.assertAlmostEqual(value, step.get(name, value), delta=0.03, msg=step)
 

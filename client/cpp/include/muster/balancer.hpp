@@ -117,8 +117,8 @@ struct BalancerSettings {
   std::chrono::milliseconds eject_max{300'000};
   /// After an ejection, the weight of an endpoint grows in ten steps during this time. 0 means: at once.
   std::chrono::milliseconds slow_start{10'000};
-  /// The zone of the program. `automatic` prefers its endpoints, until those are twice as busy as others. If it is
-  /// empty, zones do not matter.
+  /// The zone of the program. `automatic` prefers its endpoints, unless those fail, hang or are slower than others.
+  /// If it is empty, zones do not matter.
   std::string zone = {};
   /// Use only the endpoints with these values, such as {{"version", "2"}}. An empty value means: without this metadata.
   std::map<std::string, std::string> metadata = {};

@@ -28,8 +28,8 @@ struct Settings {
   /// PEM files with a client certificate and its key. The defaults are $MUSTER_CERTIFICATE_FILE and $MUSTER_KEY_FILE.
   std::string certificate_file = {};
   std::string key_file = {};
-  /// The zone of the program. Calls go to instances of the same zone, as long as these are not too busy. If it is
-  /// empty, zones do not matter.
+  /// The zone of the program. Calls go to instances of the same zone, unless these fail, hang or are slow. If it
+  /// is empty, zones do not matter.
   std::string zone = {};
 
   bool watch = true;                                 ///< Follow a stream of changes. Without one, the client polls.

@@ -13,9 +13,9 @@
 ///   draws one random number, and compares a suspect with up to eight others, until `harm` exceeds `-ln(1 - random)`.
 ///   * After any failure, the next first attempt is treated as a retry if `random >= 1/3`, unless the service
 ///     `is_at_limit`. Otherwise a program that repeats its paths in order could send each bad one to the same endpoint.
-///   * With a `zone`, it chooses in that zone, and goes on as `adaptive`, unless that `would_overload` an endpoint.
-///     A retry ignores zones. So does a call with `random >= 2 * (mean weight in the zone) / (mean weight of all)`, so
-///     that a canary keeps a small share.
+///   * With a `zone`, it chooses in that zone. If `adaptive` would then move the call, it moves if
+///     `random < leaving_share`, unless that `would_overload` an endpoint. A retry ignores zones. So does a call with
+///     `random >= 2 * (mean weight in the zone) / (mean weight of all)`, so that a canary keeps a small share.
 /// * `adaptive` draws the first endpoint by weight times points. The second one takes the call if the first `is_busier`
 ///   with waiting calls, at the cost `exp(difference) / 2`.
 /// * `least_active` draws it by weight, and counts all calls in flight at the cost 1 (Mitzenmacher, "The power of two
@@ -32,6 +32,9 @@ constexpr float many_calls = 5;
 constexpr float canary_ratio = 4;  ///< Of weights.
 /// A little above a tenth, so that rounding does not decide.
 constexpr float strained_failure_rate = 0.1001F;  ///< Lower rates may be those of bad requests.
+constexpr float scouting_share = 0.02F;  ///< These calls leave a healthy zone, and show how quick the others are.
+constexpr float scouting_memory_s = 60;  ///< They are rare, so what they show fades slowly.
+constexpr float fresh_refusal_s = 2;
 
 inline float weight_of(const Instance& instance) noexcept {
   return static_cast<float>(instance.weight.load(std::memory_order_relaxed));
@@ -108,7 +111,44 @@ class Evidence {
            std::copysign(std::max(0.0F, std::abs(slower) - tolerated), slower);
   }
 
+  /// How many calls may leave the caller's zone, of those that find its endpoint busier than the second one. That alone
+  /// is no reason, since the zone gets all calls and the others are idle.
+  /// * All may leave an endpoint that hangs or fails more often.
+  /// * Otherwise the share grows with the fourth power of its slowness: it is a third at twice the length. As far as
+  ///   the second endpoint's length is unknown or old, it is taken to be what the first one's normally is.
+  float leaving_share(const Instance& first, const Instance& second) const noexcept {
+    if (hangs(first, second) || fails_more(first.history, second.history)) return 1;
+    const Mean other = second.history.length.get();
+    const float age_s = seconds_between(second.history.measured_at.get(), now_);
+    const float trust = other.count / (other.count + 1) * std::exp(-age_s / scouting_memory_s);
+    const float expected = std::lerp(first.history.base.get().value, other.value, trust);
+    return std::clamp(scouting_share * std::exp(4 * slower_by(next_length(first), expected)), scouting_share, 1.0F);
+  }
+
  private:
+  /// A short silence is common where calls differ in length. The more calls are unanswered, the sooner it counts.
+  bool hangs(const Instance& first, const Instance& second) const noexcept {
+    return pile(first, second) > 0 && silent_ms(first) * unanswered(first) > 2 * std::exp(service_.longest.get());
+  }
+
+  /// `failing` needs many calls to both endpoints, which another zone may not have had. So a great difference counts
+  /// without that test, and so does any difference just after a 429 or 503.
+  bool fails_more(const History& own, const History& other) const noexcept {
+    const bool is_full = seconds_between(service_.refused_at.get(), now_) < fresh_refusal_s;
+    return own.failures.get().value > other.failures.get().value + (is_full ? 0 : strained_failure_rate) ||
+           failing(own, other.failures.get()) > 0;
+  }
+
+  /// The `log_length` to expect of the next call. At the start of a burst the mean is too high, since the longest calls
+  /// of the previous burst have ended last. While a queue grows it is too low, and the last call says more.
+  float next_length(const Instance& instance) const noexcept {
+    const History& history = instance.history;
+    const float mean = history.length.get().value;
+    if (2 * unanswered(instance) > waiting(instance)) return std::min(mean, usual());
+    const bool queue_grows = waiting(instance) > 1.5F * history.crowd.get().value + 2;
+    return queue_grows ? std::max(mean, history.last_length.get()) : mean;
+  }
+
   float trouble(const Instance& first, const Instance& second) const noexcept {
     return failing(first.history, second.history.failures.get()) + pile(first, second);
   }

@@ -16,7 +16,7 @@ constexpr int second_draws_max = 8;
 /// Of a suspect with other instances.
 constexpr int comparisons = 8;
 
-/// The own zone, and the choice of `adaptive` or `fastest`, keep their calls until they are twice as busy as others.
+/// The choice of `adaptive` or `fastest` keeps its calls until it is twice as busy as others.
 constexpr float twice_as_busy = 2;
 
 }  // namespace

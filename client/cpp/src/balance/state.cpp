@@ -248,7 +248,8 @@ Instance* State::choose(const CallOptions& options, std::uint32_t& attempt, Time
     Instance* own = own_zone(options.secure).pick(options, attempt, true, random_, evidence);
     if (own != nullptr && !own->ejected.load(std::memory_order_relaxed)) {
       Instance* better = all.first_or_better(own, random_, evidence);
-      return Evidence::would_overload(*own, *better) ? own : better;
+      if (better == own || Evidence::would_overload(*own, *better)) return own;
+      return random_.between(0, 1) < evidence.leaving_share(*own, *better) ? better : own;
     }
   }
   return all.pick(options, attempt, takes_turn, random_, evidence);

@@ -242,8 +242,10 @@ TEST_CASE("comparisons of two endpoints agree with the shared cases") {
       const detail::Instance &a = *state.find("a"), &b = *state.find("b");
       const detail::Evidence evidence = state.evidence(now);
       CHECK((evidence.is_suspect(a) || evidence.harm(a, b) <= 0));
-      const std::map<std::string, double> found{
-          {"harm", evidence.harm(a, b)}, {"difference", evidence.difference(a, b)}, {"points", a.points.load()}};
+      const std::map<std::string, double> found{{"harm", evidence.harm(a, b)},
+                                                {"difference", evidence.difference(a, b)},
+                                                {"leaving_share", evidence.leaving_share(a, b)},
+                                                {"points", a.points.load()}};
       for (const auto& [name, value] : found) CHECK(value == Approx(step.value(name, value)).margin(0.03));
     }
   }

@@ -216,7 +216,7 @@ TEST_CASE("of several endpoints with the same id, only the first one counts") {
   CHECK(balancer.call());
 }
 
-TEST_CASE("automatic prefers the own zone until its instances are twice as busy") {
+TEST_CASE("automatic prefers the own zone, however many calls wait there") {
   BalancerSettings settings = seeded();
   settings.zone = "near";
   Balancer balancer(settings);
@@ -225,12 +225,12 @@ TEST_CASE("automatic prefers the own zone until its instances are twice as busy"
   list[1].zone = "far";
   balancer.update(list);
   std::vector<Call> calls;
-  std::string zones;
-  for (int i = 0; i < 6; ++i) {
+  int far = 0;
+  for (int i = 0; i < 5000; ++i) {
     calls.push_back(balancer.call({.now = at(0ms)}));
-    zones += calls.back()->zone + " ";
+    if (calls.back()->zone == "far") ++far;
   }
-  CHECK(zones == "near near far near near far ");
+  CHECK(far == Approx(100).epsilon(0.4));
 }
 
 TEST_CASE("a retry does not prefer the own zone") {

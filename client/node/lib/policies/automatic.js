@@ -8,7 +8,8 @@ export function automatic(choice) {
   if (choice.skipsTurn || !usesOwnZone(choice)) return inTurn(choice);
   const own = inTurn({ ...choice, ...choice.ownZone });
   const better = firstOrBetter(own, choice);
-  return wouldOverload(own, better) ? own : better;
+  if (better === own || wouldOverload(own, better)) return own;
+  return choice.random() < choice.evidence.leavingShare(own, better) ? better : own;
 }
 
 /** Returns `first`, or a random other endpoint if that is more than twice as good. */

@@ -2,6 +2,8 @@ package muster.spring.balancer;
 
 import static muster.spring.balancer.Traffic.LN_2;
 
+import java.time.Duration;
+
 /**
  * Decides whether a call should leave the instance that is first in line for a second one. The reasons for the formulas
  * are in client/cpp/src/balance/evidence.hpp.
@@ -18,6 +20,11 @@ record Evidence(ServiceTraffic service, long now) {
   private static final double CANARY_WEIGHT_RATIO = 4;
   /** A little above a tenth, so that rounding does not decide. */
   private static final double STRAINED_FAILURE_RATE = 0.1001;
+  /** These calls leave a healthy zone. */
+  private static final double SCOUTING_SHARE = 0.02;
+  private static final double SCOUTING_MEMORY_NANOS = 60e9;
+  /** A service is at its limit for ten minutes after a refusal, which is fresh in the first two seconds. */
+  private static final long LIMIT_AFTER_FRESH_REFUSAL = Duration.ofMinutes(10).minusSeconds(2).toNanos();
 
   /** Keeps calls from an instance that refuses them at once, and so only seems idle. */
   static boolean mayMove(InstanceState first, InstanceState second) {
@@ -72,6 +79,38 @@ record Evidence(ServiceTraffic service, long now) {
     double slower = excessLength(first.traffic) - excessLength(second.traffic);
     double counted = Math.max(0, Math.abs(slower) - Math.abs(Math.log(first.weight / second.weight)));
     return trouble(first, second) - trouble(second, first) + Math.copySign(counted, slower);
+  }
+
+  /** How many calls may leave the caller's zone, of those that find its instance busier than the second one. */
+  double leavingShare(InstanceState first, InstanceState second) {
+    Traffic own = first.traffic;
+    Traffic other = second.traffic;
+    if (hangs(first, second) || failsMore(own, other)) {
+      return 1;
+    }
+    double left = Math.exp((other.measuredAt - now) / SCOUTING_MEMORY_NANOS);
+    double trust = other.length.count() / (other.length.count() + 1.0) * left;
+    double expected = own.base.value() + (other.length.value() - own.base.value()) * trust;
+    return Math.min(SCOUTING_SHARE * Math.exp(4 * Math.max(slowerBy(nextLength(own), expected), 0)), 1);
+  }
+
+  private boolean hangs(InstanceState first, InstanceState second) {
+    double silentMs = (now - first.traffic.silentSince) / 1e6;
+    return pile(first, second) > 0 && silentMs * first.traffic.unanswered > 2 * Math.exp(service.longest());
+  }
+
+  private boolean failsMore(Traffic own, Traffic other) {
+    double tolerated = service.isAtLimit(now + LIMIT_AFTER_FRESH_REFUSAL) ? 0 : STRAINED_FAILURE_RATE;
+    return own.failures.value() > other.failures.value() + tolerated || failing(own, other.failures) > 0;
+  }
+
+  private double nextLength(Traffic traffic) {
+    double mean = traffic.length.value();
+    if (2 * traffic.unanswered > traffic.waiting) { // a burst begins
+      return Math.min(mean, service.length.value());
+    }
+    boolean queueGrows = traffic.waiting > 1.5 * traffic.crowd.value() + 2;
+    return queueGrows ? Math.max(mean, traffic.lastLength) : mean;
   }
 
   private double delay(InstanceState first, InstanceState second) {

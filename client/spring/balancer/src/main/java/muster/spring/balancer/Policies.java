@@ -40,7 +40,10 @@ final class Policies {
     }
     InstanceState own = unlessHarmful(among.nextNearInTurn(), among.near(), known);
     InstanceState better = firstOrBetter(own, among.usable(), known);
-    return Evidence.wouldOverload(own, better) ? own : better;
+    if (better == own || Evidence.wouldOverload(own, better)) {
+      return own;
+    }
+    return random.getAsDouble() < known.leavingShare(own, better) ? better : own;
   }
 
   /** A zone with small weights, such as that of a canary, gets only a part of the calls. */

@@ -152,7 +152,8 @@ class SharedCasesTest {
         Evidence known = new Evidence(player.balancer.service, player.now);
         double harm = known.harm(first, player.target("b"));
         assertThat(known.isSuspect(first.traffic) || harm <= 0).as("%s", step).isTrue();
-        Map.of("harm", harm, "difference", known.difference(first, player.target("b")), "points", (double) first.points)
+        Map.of("harm", harm, "difference", known.difference(first, player.target("b")), "points", (double) first.points,
+                "leaving_share", known.leavingShare(first, player.target("b")))
             .forEach((name, value) -> {
               if (step.has(name)) {
                 assertThat(value).as("%s", step).isCloseTo(step.get(name).asDouble(), within(0.03));
