@@ -50,6 +50,15 @@ func (b *balancer) pick(how choice) (*Endpoint, error) {
 	return &picked, nil
 }
 
+// follow takes each new list, since an endpoint can leave and come back between two calls. The finder must not be locked.
+func (b *balancer) follow() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if len(b.targets) > 0 { // else there is nothing to forget
+		b.update()
+	}
+}
+
 // call picks an endpoint, and begins a call to it.
 func (b *balancer) call(how choice) (*Call, error) {
 	b.mu.Lock()

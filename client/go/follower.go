@@ -7,6 +7,7 @@ import "time"
 // tell uses a list of the stream, also while a poll waits for a node that hangs. Without a list, it confirms the last
 // one. With replacesPolls, polls end, unless instances are preserved.
 func (f *finder) tell(list *news, heard time.Duration, replacesPolls bool) {
+	defer f.balancer.follow()
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if list == nil {

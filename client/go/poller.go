@@ -51,6 +51,7 @@ func (f *finder) poll(ctx context.Context) bool {
 	count, warned := len(f.view.preserved), f.view.warned
 	f.view.warned = count > 0
 	f.mu.Unlock()
+	f.balancer.follow()
 	if count > 0 && !warned {
 		f.config.Logf("muster: preserving %d instances of %s: %s no longer lists them, and may have lost its data",
 			count, f.view.service, got.node)

@@ -109,6 +109,11 @@ export class Balancer {
     for (const group of this.#groups.values()) group.update([...this.#targets.values()]);
   }
 
+  /** Takes each new list, since an endpoint can leave and come back between two calls. */
+  follow(listing) {
+    if (this.#targets.size) this.update(listing); // else there is nothing to forget
+  }
+
   #groupOf(metadata) {
     if (!metadata && this.#all) return this.#all;
     const key = keyOf(metadata);

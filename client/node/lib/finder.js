@@ -32,7 +32,10 @@ class PolledService {
     this.retries = new RetryBudget();
     this.pause = new Pause(clock);
     this.subscriptions = new Subscriptions(() => this.view.listing(clock.now()), log);
-    this.view.onChange = () => this.subscriptions.notify();
+    this.view.onChange = () => {
+      this.balancer.follow(this.view.listing(clock.now()));
+      this.subscriptions.notify();
+    };
   }
 
   /** Warns of the first weight that cannot be read. */

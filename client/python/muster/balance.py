@@ -102,6 +102,12 @@ class Balancer:
             self._see(listing)
             return sorted(one.endpoint.id for one in self._groups[()].ejections.ejected(self._clock.now()))
 
+    def follow(self, listing: Listing) -> None:
+        """Takes each new list, since an endpoint can leave and come back between two calls."""
+        with self._lock:
+            if self._loads:  # else there is nothing to forget
+                self._see(listing)
+
     def load(self, endpoint_id: str) -> Load:
         """What is known about the calls to an endpoint of the last list."""
         with self._lock:

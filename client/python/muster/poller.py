@@ -37,6 +37,7 @@ def poll(view: View, caller: Caller, clock: Clock, changed: threading.Condition,
         if view.watched:
             return True
         view.accept(endpoints, causes, clock.now())
+        view.balancer.follow(view.listing(clock.now()))
         view.tag = response.headers.get("etag", "") if response.status != 404 else ""
         count = 0 if view.warned else len(view.preserved)
         view.warned = bool(view.preserved)

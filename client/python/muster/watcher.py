@@ -146,6 +146,7 @@ class Watcher:
                     view.confirmed = self._clock.now()
                     continue
                 view.follow(watched.lists[service], causes.get(service, {}), self._clock.now())
+                view.balancer.follow(view.listing(self._clock.now()))
                 view.watched = watched.replaces_polls and not view.preserved
                 self._changed.notify_all()
 

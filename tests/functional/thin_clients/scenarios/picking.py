@@ -7,7 +7,7 @@ from agent import AgentError
 from muster.hashing import Owners
 from stand_in import instance
 
-from .base import Scenario, some
+from .base import Scenario, names, some
 
 
 class Weights(Scenario):
@@ -124,6 +124,20 @@ class Ejection(Scenario):
         self.soon(lambda: self.assertIn("i1", picked()), "back again")
         self.assertEqual(report(True), [])
         self.assertEqual(report(False, 2), [], "a success resets the count")
+
+    def test_a_repair_ends_an_ejection_although_the_program_makes_no_call(self):
+        """Goal: the client forgets an endpoint's failures when it is UP again or has left the list, also between two
+        calls. Method: two endpoints are ejected. One is drained and the other leaves, and both come back, while the
+        agent is asked only for its statistics."""
+        node = self.stand_in(repaired=some(5))
+        agent = self.agent(node, eject_ms=600_000, eject_max_ms=600_000)
+        agent.ask("report", service="repaired", instance="i0", success=False, count=3)
+        ejected = agent.ask("report", service="repaired", instance="i1", success=False, count=3)["ejected"]
+        self.assertEqual(ejected, ["i0", "i1"])
+        for listed in ([instance("i0", port=8000, status="OUT_OF_SERVICE"), *some(5)[2:]], some(5)):
+            node.has("repaired", *listed)
+            self.some_polls(agent)
+        self.assertEqual(set(agent.ask("pick", service="repaired", count=200)["picks"]), set(names(some(5))))
 
     def test_if_all_fail_all_are_used(self):
         """Goal: endpoints that fail are ejected only while others work, because the reason may be elsewhere.

@@ -41,6 +41,23 @@ class Watching(Scenario):
             self.soon(compare)
 
 
+class Repaired(Watching):
+    def test_a_repair_ends_an_ejection_although_the_program_makes_no_call(self):
+        """Goal: the client forgets an endpoint's failures when a stream shows it UP again between two calls. Method: an
+        ejected endpoint is drained and comes back, while the agent is asked only for its statistics."""
+        node = self.stand_in(repaired=some(3))
+        node.stream = "lists"
+        agent = self.agent(node, poll_ms=RARE_MS, eject_ms=RARE_MS, eject_max_ms=RARE_MS)
+        self.follow(agent, "repaired")
+        ejected = agent.ask("report", service="repaired", instance="i0", success=False, count=3)["ejected"]
+        self.assertEqual(ejected, ["i0"])
+        for status in ("OUT_OF_SERVICE", "UP"):
+            before = agent.ask("stats")["changes"]
+            node.has("repaired", instance("i0", port=8000, status=status), *some(3)[1:])
+            self.soon(lambda before=before: self.assertGreater(agent.ask("stats")["changes"], before), status)
+        self.soon(lambda: self.assertIn("i0", agent.ask("pick", service="repaired", count=200)["picks"]))
+
+
 class Named(Watching):
     def test_the_node_lists_the_client_with_its_language_and_version(self):
         """Goal: an operator sees which client watches a service. Method: reads /v1/watchers during a stream."""
