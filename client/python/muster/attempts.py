@@ -22,6 +22,7 @@ from .outcomes import (
     SUCCESS,
     TIMEOUT,
     is_of_tls,
+    lacks_own_address,
     outcome_of,
     outcome_of_status,
 )
@@ -129,6 +130,8 @@ class Attempts:
         outcome = CALLER_ERROR if self.body_failed else outcome_of(error)
         if self._is_fault_of_slow_body(outcome):
             outcome = CALLER_ERROR
+        if not self.has_left and ":" in (self.call.endpoint.address or "") and lacks_own_address(error):
+            outcome = NOT_SENT  # this host has no IPv6, but other instances may have IPv4
         if outcome in (TIMEOUT, NETWORK_ERROR, NOT_SENT):
             outcome = NOT_SENT if not self.has_left else NETWORK_ERROR if outcome == NOT_SENT else outcome
         # Python checks a certificate for one name in each handshake. Only a change of the program's context, which

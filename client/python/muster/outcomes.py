@@ -1,6 +1,7 @@
 """The ways in which a call can end, and what a status or an exception says about the endpoint."""
 import errno
 import http.client
+import traceback
 from collections.abc import Iterator
 
 from .errors import SettingError
@@ -28,6 +29,10 @@ _CLASSES = (
 _NETWORK_ERRNOS = (None, errno.ENETDOWN, errno.ENETUNREACH, errno.ENETRESET, errno.EHOSTDOWN, errno.EHOSTUNREACH,
                    errno.ENOTCONN)
 _EXHAUSTED_ERRNOS = (errno.EMFILE, errno.ENFILE, errno.EADDRNOTAVAIL, errno.EADDRINUSE, errno.ENOBUFS, errno.ENOMEM)
+# Connecting can fail with errors that files have too, such as EINVAL and EACCES for some routes. So the place decides.
+_CONNECTING = {("socket", "create_connection"), ("muster.with_urllib", "connect"),
+               ("asyncio.selector_events", "BaseSelectorEventLoop._sock_connect"),
+               ("asyncio.selector_events", "BaseSelectorEventLoop._sock_connect_cb")}
 # gRPC's codes as the statuses of HTTP that mean the same. All others, except those of _GRPC_OUTCOMES, are a 400.
 _GRPC_STATUSES = {"OK": 200, "RESOURCE_EXHAUSTED": 429, "INTERNAL": 500, "UNKNOWN": 500, "DATA_LOSS": 500}
 _GRPC_OUTCOMES = {"CANCELLED": CANCELLED, "DEADLINE_EXCEEDED": TIMEOUT, "UNAVAILABLE": NETWORK_ERROR}
@@ -72,6 +77,15 @@ def outcome_of(error: BaseException | None) -> str:
 
 def is_of_tls(error: BaseException) -> bool:
     return any(_names_of(one) & {"SSLError", "CertificateError"} for one in _causes(error))
+
+
+def lacks_own_address(error: BaseException) -> bool:
+    return any(isinstance(one, OSError) and one.errno == errno.EADDRNOTAVAIL for one in _causes(error))
+
+
+def _is_of_connecting(error: BaseException) -> bool:
+    frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
+    return bool(frames) and (frames[-1].f_globals.get("__name__"), frames[-1].f_code.co_qualname) in _CONNECTING
 
 
 def _causes(error: BaseException) -> Iterator[BaseException]:
@@ -123,6 +137,8 @@ def _of_class(error: BaseException | None) -> str:
             return outcome
     if isinstance(error, http.client.HTTPException):
         return NETWORK_ERROR
+    if isinstance(error, OSError) and error.errno not in _EXHAUSTED_ERRNOS and _is_of_connecting(error):
+        return NOT_SENT
     if isinstance(error, OSError) and not isinstance(error, ValueError) and error.errno in _NETWORK_ERRNOS:
         return NETWORK_ERROR
     return TIMEOUT if "timeout" in type(error).__name__.lower() else CALLER_ERROR
