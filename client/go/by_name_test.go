@@ -134,6 +134,53 @@ func TestUpgrades(t *testing.T) {
 	service.shows("a=102/0")
 }
 
+// Goal: an instance that fails upgrades is ejected. Method: upgrades through a ReverseProxy, where the first instance
+// refuses connections or responds with 500.
+func TestFailedUpgradesEject(t *testing.T) {
+	broken := serve(t, func(out http.ResponseWriter, _ *http.Request) { out.WriteHeader(http.StatusInternalServerError) })
+	for _, bad := range []string{refusing(t), broken} {
+		service := newOrders(t, &http.Transport{}, bad, serve(t, shop))
+		proxy := proxyTo(t, service, "http://orders")
+		for range 10 {
+			request := newRequest(t, context.Background(), "GET", proxy+"/upgrade", nil)
+			request.Header = http.Header{"Connection": {"Upgrade"}, "Upgrade": {"echo"}}
+			response, err := service.Do(request)
+			if err != nil {
+				t.Fatal(err)
+			}
+			response.Body.Close()
+		}
+		equal(t, bad, fmt.Sprint(service.balancer.ejected()), "[a]")
+	}
+}
+
+// failOn5xx is a wrapper that turns a 5xx into an error.
+type failOn5xx struct{ next http.RoundTripper }
+
+func (f failOn5xx) RoundTrip(request *http.Request) (*http.Response, error) {
+	response, err := f.next.RoundTrip(request)
+	if err == nil && response.StatusCode >= 500 {
+		response.Body.Close()
+		return nil, fmt.Errorf("status %d", response.StatusCode)
+	}
+	return response, err
+}
+
+// Goal: a wrapper that turns a 500 into an error does not hide it. Method: one around muster's transport, and one below.
+func TestAWrapperDoesNotHideA500(t *testing.T) {
+	broken := serve(t, func(out http.ResponseWriter, _ *http.Request) { out.WriteHeader(http.StatusInternalServerError) })
+	around := newOrders(t, &http.Transport{}, broken)
+	around.Transport = failOn5xx{around.Transport}
+	equal(t, "around", around.send("POST", "http://orders/", ""), "error")
+	around.shows("a=95/0")
+
+	below := newOrders(t, &http.Transport{}, broken)
+	services := below.Transport.(*roundTripper).services
+	services.base = failOn5xx{services.base}
+	equal(t, "below", below.send("POST", "http://orders/", ""), "error")
+	below.shows("a=90/0")
+}
+
 // Goal: a redirect to the address of an instance stays at this instance, and one to another host loses the credentials.
 // Method: round robin over two instances that redirect.
 func TestWhereRedirectsLead(t *testing.T) {

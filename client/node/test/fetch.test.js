@@ -348,12 +348,22 @@ test('each way in which a request can end has its outcome', async (context) => {
     yield* createReadStream(new URL('no-such-file', import.meta.url));
   }
   const withoutFiles = { dispatch: () => assert.fail(Object.assign(new Error('too many open files'), { code: 'EMFILE' })) };
+  const throwing = (await agent()).compose((dispatch) => (request, handler) => {
+    const onResponseStart = (control, statusCode, ...rest) => {
+      if (statusCode < 400) handler.onResponseStart(control, statusCode, ...rest);
+      else control.abort(Object.assign(new Error('an interceptor refuses this status'), { statusCode }));
+    };
+    return dispatch(request, { ...handler, onResponseStart });
+  });
   const controller = new AbortController();
   const cases = [
     [status(404), {}, ['rejected']],
     [status(200, { 'content-encoding': 'gzip' }), {}, ['success']],
     [status(500), {}, ['server_error']],
     [status(503), {}, ['timeout', 'success']],
+    [status(404), { dispatcher: throwing }, ['rejected']],
+    [status(500), { dispatcher: throwing }, ['server_error']],
+    [status(503), { dispatcher: throwing }, ['timeout', 'success']],
     [cut, {}, ['network_error', 'success']],
     [null, {}, ['not_sent', 'success']],
     [() => controller.abort(), { signal: controller.signal }, ['cancelled']],

@@ -4,7 +4,7 @@ from typing import Any, Optional, Tuple
 from .choice import Choice
 from .listing import Endpoint
 from .load import Load
-from .outcomes import CALLER_ERROR, REJECTED, SUCCESS, check_outcome, outcome_of, status_in
+from .outcomes import CALLER_ERROR, REJECTED, SUCCESS, check_outcome, outcome_of, outcome_of_status, status_in
 
 
 class Call:
@@ -50,9 +50,11 @@ class Call:
         return self
 
     def __exit__(self, _: Any, error: Optional[BaseException], __: Any) -> None:
-        if status := status_in(error):
+        if status := status_in(error) or status_in(getattr(error, "__cause__", None)):
             self.responded(status)
-        self.end(outcome_of(error))
+        outcome = outcome_of(error)
+        is_for_5xx = outcome == CALLER_ERROR and self.status >= 500  # the program has an exception of its own for it
+        self.end(outcome_of_status(self.status) if is_for_5xx else outcome)
 
     def __del__(self) -> None:
         self.end(CALLER_ERROR)

@@ -40,6 +40,17 @@ class UrllibTest(ByName, unittest.TestCase):
             raise urllib.error.HTTPError("http://orders/", 404, "Not Found", {}, None)
         self.assertEqual((call.outcome, client._finder.view("orders").balancer.load("a").has_refused), ("success", True))
 
+    def test_an_own_exception_for_a_5xx_counts_against_the_instance(self):
+        client = self.client(self.refusing())
+        for status, outcome in ((500, "server_error"), (503, "timeout"), (404, "caller_error")):
+            with self.assertRaises(LookupError), client.call("orders") as chained:
+                with urllib.error.HTTPError("http://orders/", status, "", {}, None) as cause:
+                    raise LookupError from cause
+            with self.assertRaises(LookupError), client.call("orders") as reported:
+                reported.responded(status)
+                raise LookupError
+            self.assertEqual((chained.outcome, reported.outcome), (outcome, outcome))
+
     def test_a_key_with_another_policy_is_logged_once(self):
         for use in (lambda client, **how: client.pick("orders", key="k", **how),
                     lambda client, **how: client.call("orders", key="k", **how),

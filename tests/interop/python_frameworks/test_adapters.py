@@ -236,6 +236,13 @@ class RequestsTest(LikeByAddress, InstancesTest):
             return response.status_code, response.text
         return send
 
+    def test_a_hook_that_raises_does_not_hide_a_500(self):
+        session = self.enterContext(requests.Session())
+        session.mount("http://", muster.requests_adapter(self.client_of(self.instance())))
+        with self.assertRaises(ZeroDivisionError):
+            session.get("http://orders/500", hooks={"response": lambda *_, **__: 1 / 0}, timeout=PATIENCE_S)
+        self.assertEqual(self.outcomes, ["server_error"])
+
     def test_connections_that_are_not_used_any_more_are_closed(self):
         servers = [self.instance(), self.instance()]
         send = self.web(self.client_of(*servers), policy="round_robin")
@@ -265,6 +272,13 @@ class HttpxTest(LikeByAddress, ByName, InstancesTest):
             response = web.request(method, url, content=body, headers=headers, timeout=timeout)
             return response.status_code, response.text
         return send
+
+    def test_a_hook_that_raises_does_not_hide_a_500(self):
+        transport = muster.httpx_transport(self.client_of(self.instance()), verify=False)
+        web = self.enterContext(self.package.Client(transport=transport, event_hooks={"response": [lambda _: 1 / 0]}))
+        with self.assertRaises(ZeroDivisionError):
+            web.get("http://orders/500", timeout=PATIENCE_S)
+        self.assertEqual(self.outcomes, ["server_error"])
 
     def test_a_streamed_response_is_in_flight_until_it_is_closed(self):
         transport = muster.httpx_transport(self.client_of(self.instance()))

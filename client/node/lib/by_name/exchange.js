@@ -24,6 +24,7 @@ const UNSENT_ATTEMPTS_MAX = 10; // including those that did not reach an instanc
 const UNAVAILABLE = [502, 503, 504]; // the instance, or a proxy before it, cannot serve now
 const REDIRECTS = [301, 302, 303, 307, 308];
 const REPEATABLE = ['GET', 'HEAD', 'OPTIONS', 'PUT', 'DELETE'];
+const RETRIED = ['not_sent', 'timeout', 'network_error'];
 const KEPT_BODY_BYTES_MAX = 64 * 1024 * 1024;
 /** So much of a response is read before the program asks for it. So a call also ends if only its status is used. */
 const READ_AHEAD_BYTES = 65_536;
@@ -118,7 +119,7 @@ export class Exchange {
     const attempt = new Attempt(call.endpoint, this.#url, this.#fetch.timing, {
       onHeaders: (status, headers, resume, text) => {
         call.responded(status);
-        if (status >= 500) call.end(UNAVAILABLE.includes(status) ? 'timeout' : 'server_error');
+        if (status >= 500) call.end(outcomeOfError(status));
         if (UNAVAILABLE.includes(status) && this.#retry('timeout')) return attempt.discard();
         if (REDIRECTS.includes(status) && this.#fetch.follows) this.#follow(headers, call, attempt);
         this.#hasResponse = true;
@@ -141,7 +142,12 @@ export class Exchange {
         this.#handler.onResponseEnd(this.#controller, {});
       },
       onFailure: (failure, error) => {
-        const outcome = failure === 'timeout' && this.#awaitsBody ? 'caller_error' : failure;
+        let outcome = failure === 'timeout' && this.#awaitsBody ? 'caller_error' : failure;
+        // An interceptor of the program's dispatcher, such as undici's `responseError`, has made the response an error.
+        if (outcome === 'network_error' && error?.statusCode >= 400) {
+          call.responded(error.statusCode);
+          outcome = outcomeOfError(error.statusCode);
+        }
         call.end(outcome);
         if (!this.#retry(outcome)) this.#giveUp(error);
       },
@@ -159,7 +165,7 @@ export class Exchange {
    * @param {Outcome} outcome of the last attempt
    */
   #retry(outcome) {
-    if (!this.#service || this.#hasResponse || outcome === 'caller_error') return false;
+    if (!this.#service || this.#hasResponse || !RETRIED.includes(outcome)) return false;
     const { balancer, retries } = this.#service;
     const isFree = outcome === 'not_sent';
     if (!isFree) this.#sent += 1;
@@ -215,6 +221,15 @@ export class Exchange {
     this.#isOver = true;
     this.#handler.onResponseError(this.#controller, error);
   }
+}
+
+/**
+ * @param {number} status 400 or above
+ * @returns {Outcome}
+ */
+function outcomeOfError(status) {
+  if (status < 500) return 'rejected';
+  return UNAVAILABLE.includes(status) ? 'timeout' : 'server_error';
 }
 
 /**
