@@ -164,6 +164,13 @@ void add_troubled_zone(std::vector<Goal>& goals, std::size_t near_servers) {
   add_failed("gets twice what it can take for 10 s", 0.5, scenario);
 }
 
+void add_zones(std::vector<Goal>& goals) {
+  for (const std::size_t near_servers : {1U, 2U}) {
+    add_healthy_zone(goals, near_servers);
+    add_troubled_zone(goals, near_servers);
+  }
+}
+
 void add_speed(std::vector<Goal>& goals) {
   const auto add = [&goals](const char* id, const char* title, double limit, const auto& measure_it) {
     goals.push_back({speed, id, title, limit, false, [measure_it](auto) { return measure_it(); }});
@@ -210,10 +217,7 @@ std::vector<Goal> goals() {
   add_different_servers(goals, "automatic", automatic, 29, 200);  // twice the figures of 0.2.0
   add_gains(goals);
   add_two_servers(goals);
-  for (const std::size_t near_servers : {1U, 2U}) {
-    add_healthy_zone(goals, near_servers);
-    add_troubled_zone(goals, near_servers);
-  }
+  add_zones(goals);
 
   for (const double load : {0.7, 0.9, 0.95}) {
     const std::string title = "queues, load " + std::to_string(std::lround(100 * load)) +

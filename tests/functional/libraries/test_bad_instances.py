@@ -37,33 +37,33 @@ with muster.Client() as client:
 GO = """package main
 
 import (
-	"context"
-	"fmt"
-	"log"
-	"net/http"
-	"os"
-	"strings"
+    "context"
+    "fmt"
+    "log"
+    "net/http"
+    "os"
+    "strings"
 
-	"muster.internal/muster"
+    "muster.internal/muster"
 )
 
 func main() {
-	client, err := muster.New(muster.Config{})
-	if err != nil {
-		log.Fatal(err)
-	}
-	defer client.Close(context.Background())
-	web := http.Client{Transport: client.RoundTripper(nil)}
-	for at := 1; at < len(os.Args); at += 2 {
-		method, service, served := os.Args[at], os.Args[at+1], 0
-		for range 40 {
-			request, _ := http.NewRequest(method, "http://"+service+"/", nil)
-			if response, err := web.Do(request); err == nil && response.StatusCode == 204 {
-				served++
-			}
-		}
-		fmt.Println(service, served, strings.Join(client.Service(service).Ejected(), " "))
-	}
+    client, err := muster.New(muster.Config{})
+    if err != nil {
+        log.Fatal(err)
+    }
+    defer client.Close(context.Background())
+    web := http.Client{Transport: client.RoundTripper(nil)}
+    for at := 1; at < len(os.Args); at += 2 {
+        method, service, served := os.Args[at], os.Args[at+1], 0
+        for range 40 {
+            request, _ := http.NewRequest(method, "http://"+service+"/", nil)
+            if response, err := web.Do(request); err == nil && response.StatusCode == 204 {
+                served++
+            }
+        }
+        fmt.Println(service, served, strings.Join(client.Service(service).Ejected(), " "))
+    }
 }
 """
 NODE = """
