@@ -102,6 +102,12 @@ class Balancer:
             self._see(listing)
             return sorted(one.endpoint.id for one in self._groups[()].ejections.ejected(self._clock.now()))
 
+    def follow(self, listing: Listing) -> None:
+        """Takes each new list, since an endpoint can leave and come back between two calls."""
+        with self._lock:
+            if self._loads:  # else there is nothing to forget
+                self._see(listing)
+
     def load(self, endpoint_id: str) -> Load:
         """What is known about the calls to an endpoint of the last list."""
         with self._lock:
@@ -169,7 +175,9 @@ class Balancer:
         if zone and self._uses_zone(group.pool(secure, now, zone), pool):
             own = group.automatic(secure, evidence, zone)
             better = pool.first_or_better(own, evidence)
-            return own if would_overload(own, better) else better
+            if better.load is own.load or would_overload(own, better):
+                return own
+            return better if self._rng.random() < evidence.leaving_share(own, better) else own
         return group.automatic(secure, evidence)
 
     def _skips_turn(self, evidence: Evidence) -> bool:
