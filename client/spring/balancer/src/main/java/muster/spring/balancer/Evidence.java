@@ -2,8 +2,6 @@ package muster.spring.balancer;
 
 import static muster.spring.balancer.Traffic.LN_2;
 
-import java.time.Duration;
-
 /**
  * Decides whether a call should leave the instance that is first in line for a second one. The reasons for the formulas
  * are in client/cpp/src/balance/evidence.hpp.
@@ -23,8 +21,6 @@ record Evidence(ServiceTraffic service, long now) {
   /** These calls leave a healthy zone. */
   private static final double SCOUTING_SHARE = 0.02;
   private static final double SCOUTING_MEMORY_NANOS = 60e9;
-  /** A service is at its limit for ten minutes after a refusal, which is fresh in the first two seconds. */
-  private static final long LIMIT_AFTER_FRESH_REFUSAL = Duration.ofMinutes(10).minusSeconds(2).toNanos();
 
   /** Keeps calls from an instance that refuses them at once, and so only seems idle. */
   static boolean mayMove(InstanceState first, InstanceState second) {
@@ -100,7 +96,7 @@ record Evidence(ServiceTraffic service, long now) {
   }
 
   private boolean failsMore(Traffic own, Traffic other) {
-    double tolerated = service.isAtLimit(now + LIMIT_AFTER_FRESH_REFUSAL) ? 0 : STRAINED_FAILURE_RATE;
+    double tolerated = service.hasJustRefused(now) ? 0 : STRAINED_FAILURE_RATE;
     return own.failures.value() > other.failures.value() + tolerated || failing(own, other.failures) > 0;
   }
 

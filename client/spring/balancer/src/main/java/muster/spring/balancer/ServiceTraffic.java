@@ -5,6 +5,7 @@ import java.util.concurrent.TimeUnit;
 /** The calls to all instances of a service. Lengths are those of {@link Traffic#logLength}. */
 final class ServiceTraffic {
   private static final long REFUSAL_MEMORY = TimeUnit.MINUTES.toNanos(10);
+  private static final long FRESH_REFUSAL = TimeUnit.SECONDS.toNanos(2);
 
   final Mean length = new Mean(Traffic.CALLS_REMEMBERED);
   private double longest;
@@ -22,6 +23,10 @@ final class ServiceTraffic {
 
   boolean isAtLimit(long now) {
     return now < limitUntil;
+  }
+
+  boolean hasJustRefused(long now) {
+    return isAtLimit(now + REFUSAL_MEMORY - FRESH_REFUSAL);
   }
 
   /** The length of the longest recent call. */
