@@ -32,6 +32,7 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import muster.spring.lists.DefaultFolder;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 

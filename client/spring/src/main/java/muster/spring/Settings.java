@@ -3,6 +3,7 @@ package muster.spring;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Supplier;
+import muster.spring.lists.DefaultFolder;
 import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;

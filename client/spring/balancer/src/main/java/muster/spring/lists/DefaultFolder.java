@@ -1,4 +1,4 @@
-package muster.spring;
+package muster.spring.lists;
 
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
 
@@ -12,15 +12,18 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.springframework.core.env.PropertyResolver;
 
-/** Finds the default cache folder. "The default folder" in client/CONTRACT.md has the rules. */
-final class DefaultFolder {
+/**
+ * Finds the default cache folder. "The default folder" in client/CONTRACT.md has the rules. It is public only for the
+ * starter.
+ */
+public final class DefaultFolder {
   private static final Pattern LOOPBACK = Pattern.compile("(?i)https?://"
       + "(([^/]*\\.)?localhost\\.?|127(\\.[0-9]+)+|0\\.0\\.0\\.0|\\[([0:]+1?|::ffff:127\\..*)])(:[0-9]+)?(/.*)?");
 
   private DefaultFolder() {}
 
   /** Empty if a program with these nodes gets no folder by default. */
-  static Optional<Path> of(PropertyResolver variables, Supplier<List<String>> nodes) {
+  public static Optional<Path> of(PropertyResolver variables, Supplier<List<String>> nodes) {
     try {
       if (nodes.get().stream().allMatch(LOOPBACK.asMatchPredicate())) {
         return Optional.empty();
@@ -34,7 +37,7 @@ final class DefaultFolder {
   }
 
   /** False if there is no such file, too. A container's user often has no name, but owns its process. */
-  static boolean belongsToThisUser(Path file) {
+  public static boolean belongsToThisUser(Path file) {
     try {
       UserPrincipal owner = Files.getOwner(file, NOFOLLOW_LINKS);
       return owner.getName().equals(System.getProperty("user.name"))
