@@ -38,7 +38,8 @@ class ConsulHealthAutoConfigurationTest {
         "spring.cloud.consul.host=127.0.0.1", "spring.cloud.consul.port=" + lostNode.getLocalPort(),
         "spring.cloud.consul.discovery.catalog-services-watch.enabled=false", "eureka.client.enabled=false",
         "spring.application.name=orders", "spring.cloud.inetutils.ignored-interfaces=.*",
-        "spring.cloud.gateway.server.webflux.enabled=false", "management.health.diskspace.enabled=false");
+        "spring.cloud.gateway.server.webflux.enabled=false", "management.health.diskspace.enabled=false",
+        "spring.cloud.nacos.discovery.enabled=false");
   }
 
   @AfterEach
