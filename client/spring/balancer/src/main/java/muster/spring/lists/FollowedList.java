@@ -100,7 +100,7 @@ final class FollowedList implements AutoCloseable {
 
   private synchronized void goOn(CompletableFuture<Void> waiting) {
     if (hasHadInstances && !isClosed && System.nanoTime() - lastLookupNs < times.idle().toNanos()) {
-      registry.awaitNews(service, cursor).thenAccept(news -> readUnlessClosed(news, waiting));
+      registry.awaitNews(service, cursor).thenAccept(news -> readIfNew(news, waiting));
       return;
     }
     usable = null;
@@ -109,8 +109,10 @@ final class FollowedList implements AutoCloseable {
     }
   }
 
-  private synchronized void readUnlessClosed(News news, CompletableFuture<Void> waiting) {
-    if (!isClosed) {
+  private synchronized void readIfNew(News news, CompletableFuture<Void> waiting) {
+    if (news == null) {
+      after(times.pause()).execute(() -> goOn(waiting));
+    } else if (!isClosed) {
       read(news, waiting);
     }
   }

@@ -49,7 +49,7 @@ final class Lists implements AutoCloseable {
   }
 
   /** Its threads exist only while they have work, and do not keep the process alive. */
-  private static ThreadPoolExecutor pool(String name, int size, int queue) {
+  static ThreadPoolExecutor pool(String name, int size, int queue) {
     CustomizableThreadFactory threads = new CustomizableThreadFactory(name);
     threads.setDaemon(true);
     ClassLoader classes = Thread.currentThread().getContextClassLoader();

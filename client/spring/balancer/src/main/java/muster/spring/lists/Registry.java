@@ -25,7 +25,10 @@ interface Registry {
   /** All other settings that decide which instances the client gets for the service, with its credential. */
   String selection(String service);
 
-  /** Completes when the list may have changed since {@code cursor}, which is null at first. It never fails. */
+  /**
+   * Tells whether the list may have changed since {@code cursor}, which is null at first. It may wait for a change, or
+   * give null if there is none. It never fails.
+   */
   CompletableFuture<News> awaitNews(String service, String cursor);
 
   /** Equal for two instances if a balancer or a filter cannot tell them apart. */

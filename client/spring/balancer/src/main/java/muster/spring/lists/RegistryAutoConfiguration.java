@@ -10,7 +10,6 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
-import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /** Finds the {@link Registry} of an application without the starter. If it has both clients, that is Consul. */
@@ -37,7 +36,7 @@ public class RegistryAutoConfiguration {
   @Bean
   @ConditionalOnBean(name = "nacosDiscoveryClient")
   @ConditionalOnMissingBean(type = ConsulRegistry.CLIENT)
-  Registry musterNacosRegistry(Environment settings) {
-    return new NacosRegistry(settings);
+  Registry musterNacosRegistry(BeanFactory beans) {
+    return NacosRegistry.of(beans);
   }
 }

@@ -34,6 +34,28 @@ class FollowedListTest {
   @TempDir
   private Path folder;
 
+  private static final class AlwaysChanging implements Registry {
+    @Override
+    public boolean isItsClient(Object client) {
+      return true;
+    }
+
+    @Override
+    public List<String> nodes() {
+      return List.of();
+    }
+
+    @Override
+    public String selection(String service) {
+      return "";
+    }
+
+    @Override
+    public CompletableFuture<News> awaitNews(String service, String cursor) {
+      return CompletableFuture.completedFuture(News.NONE);
+    }
+  }
+
   private static List<ServiceInstance> instances(String id) {
     return List.of(new DefaultServiceInstance(id, "orders", id + ".test", 80, false, Map.of()));
   }
@@ -43,7 +65,7 @@ class FollowedListTest {
   }
 
   private void follow(Duration patience, Duration readLimit, Duration idle) {
-    list = new FollowedList("orders", new NacosRegistry(null), () -> {
+    list = new FollowedList("orders", new AlwaysChanging(), () -> {
       CompletableFuture<List<ServiceInstance>> read = new CompletableFuture<>();
       reads.add(read);
       return read;

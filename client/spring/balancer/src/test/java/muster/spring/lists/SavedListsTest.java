@@ -2,6 +2,7 @@ package muster.spring.lists;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.alibaba.cloud.nacos.NacosDiscoveryProperties;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,7 +24,7 @@ import org.springframework.core.env.MapPropertySource;
 
 class SavedListsTest {
   private static final String SERVICE = "../bestellungen ü";
-  private static final String NODES = "spring.cloud.nacos.discovery.server-addr";
+  private static final String NODES = "server-addr";
   private static final List<ServiceInstance> LIST = List.of(
       new DefaultServiceInstance("a", SERVICE, "10.0.0.1", 443, true, Map.of("x.metadata.= y", "ü\n#", "empty", "")),
       new DefaultServiceInstance(null, SERVICE, "::1", 80, false, Map.of()));
@@ -39,7 +40,12 @@ class SavedListsTest {
     }
     ConfigurableEnvironment environment = new AbstractEnvironment() {};
     environment.getPropertySources().addFirst(new MapPropertySource("test", values));
-    return new SavedLists(environment, new NacosRegistry(environment), Runnable::run);
+    NacosDiscoveryProperties nacos = new NacosDiscoveryProperties();
+    nacos.setServerAddr(environment.getProperty(NODES));
+    nacos.setNamespace(environment.getProperty("namespace"));
+    nacos.setGroup(environment.getProperty("group"));
+    nacos.setPassword(environment.getProperty("password"));
+    return new SavedLists(environment, new NacosRegistry(nacos, null), Runnable::run);
   }
 
   private SavedLists.Entry entry(String name, String value) {
@@ -71,8 +77,8 @@ class SavedListsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({NODES + ", other.test:8848", "spring.cloud.nacos.discovery.namespace, dev",
-      "spring.cloud.nacos.discovery.group, other", "spring.cloud.nacos.password, other", "muster.cache-dir, none"})
+  @CsvSource({NODES + ", other.test:8848", "namespace, dev", "group, other", "password, other",
+      "muster.cache-dir, none"})
   void otherSettingsGetNoList(String name, String value) {
     save();
     assertThat(entry(name, value).read()).isCompletedWithValue(List.of());
