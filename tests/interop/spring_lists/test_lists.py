@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Goal: with Nacos's or Consul's client and the balancer's jar, a caller learns of each change at once, asks its node
-nothing for a call, and goes on while that node hangs, is down, or has lost its data.
+"""Goal: with Nacos's or Consul's client and the balancer's jar, a caller learns of each change at once, and goes on
+while that node hangs, is down, or has lost its data.
 Method: a real caller, without a setting for its lists except their folder, calls instances that one node lists. The
 arguments are the kinds of caller to test, or names for unittest."""
 import shutil
