@@ -1,0 +1,69 @@
+package muster.spring.lifecycle;
+
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.boot.context.properties.bind.DefaultValue;
+import org.springframework.boot.convert.DurationUnit;
+import org.springframework.context.annotation.Condition;
+import org.springframework.context.annotation.ConditionContext;
+import org.springframework.core.type.AnnotatedTypeMetadata;
+
+/** The settings, which LIFECYCLE.md describes. A bad value or an unknown name stops the application's start. */
+final class Settings {
+  private static final String READINESS = "muster.readiness";
+  private static final String SHUTDOWN = "muster.shutdown";
+
+  @ConfigurationProperties(prefix = READINESS, ignoreUnknownFields = false)
+  record OfReadiness(@DefaultValue("true") boolean enabled,
+      @DefaultValue("60s") @DurationUnit(ChronoUnit.SECONDS) Duration timeout) {
+    OfReadiness {
+      check(READINESS + ".timeout", timeout);
+    }
+  }
+
+  /** {@code drain} is null unless the application has set it, and thereby said that it has callers. */
+  @ConfigurationProperties(prefix = SHUTDOWN, ignoreUnknownFields = false)
+  record OfShutdown(@DefaultValue("true") boolean enabled, @DurationUnit(ChronoUnit.SECONDS) Duration drain,
+      @DefaultValue("18s") @DurationUnit(ChronoUnit.SECONDS) Duration successorWait) {
+    OfShutdown {
+      check(SHUTDOWN + ".drain", drain);
+      check(SHUTDOWN + ".successor-wait", successorWait);
+    }
+  }
+
+  static class ReadinessIsOn implements Condition {
+    @Override
+    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+      return isOn(context, READINESS);
+    }
+  }
+
+  static class ShutdownIsOn implements Condition {
+    @Override
+    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+      return isOn(context, SHUTDOWN);
+    }
+  }
+
+  static class EitherIsOn implements Condition {
+    @Override
+    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
+      return isOn(context, READINESS) || isOn(context, SHUTDOWN);
+    }
+  }
+
+  private Settings() {}
+
+  /** Spring's own condition would take a misspelt `true` for false, in silence. */
+  private static boolean isOn(ConditionContext context, String prefix) {
+    return Binder.get(context.getEnvironment()).bind(prefix + ".enabled", Boolean.class).orElse(true);
+  }
+
+  private static void check(String name, Duration value) {
+    if (value != null && (value.isNegative() || value.compareTo(Duration.ofDays(365)) > 0)) {
+      throw new IllegalArgumentException(name + " is " + value.toSeconds() + " s, but it must be from 0 to a year");
+    }
+  }
+}
