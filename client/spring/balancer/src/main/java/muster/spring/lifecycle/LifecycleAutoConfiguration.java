@@ -6,6 +6,7 @@ import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import muster.spring.balancer.Feature;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnWebApplication;
@@ -24,6 +25,7 @@ import org.springframework.web.server.WebFilter;
 
 /** Lists a registered instance only while it is ready, and drains it before Spring shuts down. */
 @AutoConfiguration(after = ListingAutoConfiguration.class)
+@AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
 @ConditionalOnBean(value = Listing.class, search = SearchStrategy.CURRENT)
 @EnableConfigurationProperties({Settings.OfReadiness.class, Settings.OfShutdown.class})
 public class LifecycleAutoConfiguration {

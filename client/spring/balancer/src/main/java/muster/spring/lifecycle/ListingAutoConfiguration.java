@@ -9,6 +9,7 @@ import com.netflix.discovery.shared.transport.jersey.TransportClientFactories;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
@@ -22,11 +23,14 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
+import org.springframework.core.Ordered;
 
-/** Declares a {@link Listing} for each client with which Spring registers the instance. */
-@AutoConfiguration(afterName = {"org.springframework.cloud.netflix.eureka.EurekaClientAutoConfiguration",
-    "org.springframework.cloud.consul.serviceregistry.ConsulAutoServiceRegistrationAutoConfiguration",
-    "com.alibaba.cloud.nacos.registry.NacosServiceRegistryAutoConfiguration"})
+/**
+ * Declares a {@link Listing} for each client with which Spring registers the instance. It comes last, and names no
+ * configuration to follow: that would move Consul's ahead of what it needs, and turn its registration off.
+ */
+@AutoConfiguration
+@AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
 @Conditional(Settings.EitherIsOn.class)
 public class ListingAutoConfiguration {
   @Configuration(proxyBeanMethods = false)

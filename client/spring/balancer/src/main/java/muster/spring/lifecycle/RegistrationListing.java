@@ -74,6 +74,9 @@ abstract class RegistrationListing<R extends Registration> implements Listing, R
     isRegistered = !isHeldBack;
     release();
     wanted = springRegisters() ? registration : null;
+    if (isHeldBack) {
+      staysAside(); // A client's first request takes seconds, which must not delay the registration.
+    }
     gate.publish(); // The stage may have changed meanwhile.
   }
 
