@@ -55,7 +55,8 @@ final class ContextEvents implements SmartApplicationListener {
       close();
     } else if (event instanceof ContextRefreshedEvent && readiness != null) {
       readiness.contextStarted();
-    } else if (event instanceof AvailabilityChangeEvent<?> change && change.getState() instanceof ReadinessState state) {
+    } else if (event instanceof AvailabilityChangeEvent<?> change
+        && change.getState() instanceof ReadinessState state) {
       if (state == ReadinessState.REFUSING_TRAFFIC && event.getSource() == context && isInClose()) {
         close();
       } else if (readiness != null && !isClosing.get()) {

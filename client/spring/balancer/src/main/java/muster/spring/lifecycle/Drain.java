@@ -1,6 +1,7 @@
 package muster.spring.lifecycle;
 
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -12,10 +13,12 @@ import org.apache.commons.logging.LogFactory;
 
 /** Keeps the instance serving at shutdown until its calls go elsewhere. Each wait ends when the callers are gone. */
 final class Drain {
-  /** A caller whose node hangs notices that after 3.5 s, and needs up to 2 s to follow another node. */
-  static final Duration USUAL = Duration.ofSeconds(6);
-
   private static final Log LOG = LogFactory.getLog(Drain.class);
+  private static final Duration SUCCESSOR_WAIT = Duration.ofSeconds(20);
+  /** A caller whose node hangs notices that after 3.5 s, and needs up to 2 s to follow another node. */
+  private static final Duration DRAIN = Duration.ofSeconds(6);
+  /** Leaves Spring 8 of Kubernetes' 30 s. Eureka's client takes 3 s to stop. */
+  private static final Duration LIMIT = Duration.ofSeconds(22);
   /** How long a node may take to acknowledge a change. */
   private static final Duration ACKNOWLEDGEMENT = Duration.ofSeconds(1);
   /** Longer than the nodes need to share a change, so that instances that stop together see each other's marks. */
@@ -25,12 +28,23 @@ final class Drain {
   private final BooleanSupplier hasCallers;
   private final Duration successorWait;
   private final Duration drain;
+  private final Duration limit;
 
-  Drain(Gate gate, BooleanSupplier hasCallers, Duration successorWait, Duration drain) {
+  static Drain of(Gate gate, Callers callers, Settings.OfShutdown settings) {
+    Duration wait = Objects.requireNonNullElse(settings.successorWait(), SUCCESSOR_WAIT);
+    Duration drain = Objects.requireNonNullElse(settings.drain(), DRAIN);
+    boolean isDefault = settings.successorWait() == null && settings.drain() == null;
+    return new Drain(gate, () -> settings.drain() != null || callers.arePresent(), wait, drain,
+        isDefault ? LIMIT : wait.plus(ACKNOWLEDGEMENT).plus(drain));
+  }
+
+  /** {@code limit} covers both waits, and may shorten the drain. */
+  Drain(Gate gate, BooleanSupplier hasCallers, Duration successorWait, Duration drain, Duration limit) {
     this.gate = gate;
     this.hasCallers = hasCallers;
     this.successorWait = successorWait;
     this.drain = drain;
+    this.limit = limit;
   }
 
   void run() {
@@ -38,13 +52,14 @@ final class Drain {
       LOG.info("The instance has no callers, so it stops without a drain");
       return;
     }
+    long latest = after(limit);
     try {
       if (gate.stage().isListed() && !successorWait.isZero()) {
         handOver(after(successorWait));
       }
-      LOG.info("The instance leaves the lists, and serves for up to " + drain.toSeconds() + " s until its callers know");
+      LOG.info("The instance leaves the lists, and serves its callers for up to " + drain.toSeconds() + " s more");
       await(gate.move(Stage.LEFT), after(ACKNOWLEDGEMENT));
-      long end = after(drain);
+      long end = Math.min(after(drain), latest);
       while (goesOn(end)) {
         pause(end);
       }

@@ -21,7 +21,7 @@ final class Gate {
   };
 
   private static final Log LOG = LogFactory.getLog(Gate.class);
-  private static final Duration RETRY = Duration.ofSeconds(2);
+  private static final int RETRY_MAX_S = 30;
 
   private final List<Listing> listings = new CopyOnWriteArrayList<>();
   private volatile Stage stage;
@@ -64,7 +64,7 @@ final class Gate {
   CompletableFuture<Void> publish() {
     long own = revision();
     return CompletableFuture.allOf(listings.stream()
-        .map(listing -> CompletableFuture.runAsync(() -> attempt(listing, own), THREADS))
+        .map(listing -> CompletableFuture.runAsync(() -> attempt(listing, own, 1), THREADS))
         .toArray(CompletableFuture<?>[]::new));
   }
 
@@ -82,7 +82,7 @@ final class Gate {
     return listings.stream().anyMatch(listing -> host.equalsIgnoreCase(listing.host()));
   }
 
-  private void attempt(Listing listing, long own) {
+  private void attempt(Listing listing, long own, int retryS) {
     if (closed || own != revision()) {
       return;
     }
@@ -90,11 +90,12 @@ final class Gate {
     try {
       done = listing.publish();
     } catch (RuntimeException e) {
-      LOG.warn("Cannot tell the registry that the instance is " + (stage.isListed() ? "ready" : "not ready") + ": " + e);
+      LOG.warn("Cannot " + (stage.isListed() ? "register" : "deregister") + " the instance: " + e);
       throw e;
     } finally {
       if (!done) {
-        CompletableFuture.runAsync(() -> attempt(listing, own), after(RETRY));
+        CompletableFuture.runAsync(() -> attempt(listing, own, Math.min(2 * retryS, RETRY_MAX_S)),
+            after(Duration.ofSeconds(retryS)));
       }
     }
   }

@@ -48,10 +48,8 @@ public class LifecycleAutoConfiguration {
   @Bean
   ContextEvents musterContextEvents(ApplicationContext context, Gate gate, Callers callers,
       Settings.OfReadiness readiness, Settings.OfShutdown shutdown) {
-    Drain drain = shutdown.drain() == null ? new Drain(gate, callers::arePresent, shutdown.successorWait(), Drain.USUAL)
-        : new Drain(gate, () -> true, shutdown.successorWait(), shutdown.drain());
     return new ContextEvents(context, gate, readiness.enabled() ? new Readiness(gate, readiness.timeout()) : null,
-        shutdown.enabled() ? drain : null);
+        shutdown.enabled() ? Drain.of(gate, callers, shutdown) : null);
   }
 
   @Bean

@@ -23,10 +23,10 @@ final class Settings {
     }
   }
 
-  /** {@code drain} is null unless the application has set it, and thereby said that it has callers. */
+  /** A time that the application has not set is null. By setting {@code drain}, it says that it has callers. */
   @ConfigurationProperties(prefix = SHUTDOWN, ignoreUnknownFields = false)
   record OfShutdown(@DefaultValue("true") boolean enabled, @DurationUnit(ChronoUnit.SECONDS) Duration drain,
-      @DefaultValue("18s") @DurationUnit(ChronoUnit.SECONDS) Duration successorWait) {
+      @DurationUnit(ChronoUnit.SECONDS) Duration successorWait) {
     OfShutdown {
       check(SHUTDOWN + ".drain", drain);
       check(SHUTDOWN + ".successor-wait", successorWait);
