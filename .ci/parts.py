@@ -184,6 +184,8 @@ REAL_PROGRAMS = [
     *(interop(f"{prefix}spring-balancer", (*SPRING_BALANCER, *more), pace=Pace.ALONE,
               reads=("client/spring/", "client/testdata/", "tests/interop/nacos/pom.xml", "docs/clients/spring.md"))
       for prefix, more in (("", ()), ("newest-", ("tests/interop/newest/",)))),
+    interop("spring-lifecycle", ("client/spring/", "tests/interop/spring_lifecycle/", "tests/interop/newest/"),
+            reads=("client/testdata/", "tests/interop/nacos/pom.xml")),
     interop("dns", (*CORE, "proto/dns/", "server/api/dns/", "server/net/dns/", "server/parts/dns/",
                     "tests/interop/dns/", "docs/guides/finding-by-dns.md", "docs/reference/dns.md")),
     *(interop(f"nacos{name}", NACOS) for name in ("", "-frameworks", "-go-frameworks")),

@@ -11,6 +11,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
+import org.springframework.boot.availability.ReadinessState;
+import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -40,7 +42,7 @@ class LifecycleAutoConfigurationTest {
   void contextOfNoSpringApplicationIsReadyUntilItRefuses() {
     plain.run(context -> {
       assertThat(context.getBean(Gate.class).stage()).isEqualTo(Stage.SERVING);
-      AvailabilityChangeEvent.publish(context, REFUSING_TRAFFIC);
+      publish(context, REFUSING_TRAFFIC);
       assertThat(context.getBean(PlayedListing.class).next()).isEqualTo(Stage.REFUSING);
     });
   }
@@ -70,7 +72,7 @@ class LifecycleAutoConfigurationTest {
         listing.accepts = () -> true;
         throw new IllegalStateException("refused");
       };
-      assertThatThrownBy(() -> AvailabilityChangeEvent.publish(context, ACCEPTING_TRAFFIC)).hasMessage("refused");
+      assertThatThrownBy(() -> publish(context, ACCEPTING_TRAFFIC)).hasMessage("refused");
       assertThat(listing.next()).isEqualTo(Stage.SERVING);
       assertThat(listing.next()).isEqualTo(Stage.SERVING);
     });
@@ -88,7 +90,7 @@ class LifecycleAutoConfigurationTest {
   @Test
   void readinessHasItsSwitch() {
     application.withPropertyValues("muster.readiness.enabled=false").run(context -> {
-      AvailabilityChangeEvent.publish(context, REFUSING_TRAFFIC);
+      publish(context, REFUSING_TRAFFIC);
       assertThat(context.getBean(Gate.class).stage()).isEqualTo(Stage.SERVING);
       assertThat(context.getBean(Feature.class).text()).isEqualTo("drain at shutdown");
     });
@@ -111,5 +113,9 @@ class LifecycleAutoConfigurationTest {
   void badSettingIsNamed(String setting) {
     plain.withPropertyValues(setting)
         .run(context -> assertThat(context).getFailure().hasStackTraceContaining(setting.split("=")[0]));
+  }
+
+  private static void publish(AssertableApplicationContext context, ReadinessState state) {
+    AvailabilityChangeEvent.publish(context.getSourceApplicationContext(), state);
   }
 }
