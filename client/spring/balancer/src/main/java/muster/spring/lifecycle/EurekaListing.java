@@ -79,7 +79,7 @@ final class EurekaListing implements Listing {
   @Override
   public String host() {
     EurekaTransport present = transport;
-    return present == null ? null : present.own().getHostName();
+    return present == null || !present.nodes().haveResponded() ? null : present.own().getHostName();
   }
 
   private TransportClientFactory adopt(TransportClientFactory original, EurekaClientConfig config, InstanceInfo own) {

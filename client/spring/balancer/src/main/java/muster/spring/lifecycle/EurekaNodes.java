@@ -36,8 +36,12 @@ final class EurekaNodes {
   }
 
   /** Lets the next request begin at this node. */
-  void prefer(String url) {
+  void responded(String url) {
     preferred = url;
+  }
+
+  boolean haveResponded() {
+    return preferred != null;
   }
 
   /** Returns the first success or 404. Throws if none comes in time. */
@@ -70,7 +74,7 @@ final class EurekaNodes {
       throw new IllegalStateException("the status is " + status);
     }
     if (!first.isDone()) {
-      preferred = url;
+      responded(url);
       first.complete(response);
     }
   }

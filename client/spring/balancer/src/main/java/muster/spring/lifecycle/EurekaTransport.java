@@ -106,16 +106,13 @@ final class EurekaTransport implements TransportClientFactory {
           && shown.getStatus() != InstanceStatus.UP) {
         gate.publish(); // The client may have read the health just before the application became ready.
       }
-      nodes.prefer(url);
-      return node.register(shown);
+      return noted(node.register(shown));
     }
 
     @Override
     public EurekaHttpResponse<InstanceInfo> sendHeartBeat(String app, String id, InstanceInfo info,
         InstanceStatus override) {
-      EurekaHttpResponse<InstanceInfo> response = node.sendHeartBeat(app, id, shown(info), override);
-      nodes.prefer(url);
-      return response;
+      return noted(node.sendHeartBeat(app, id, shown(info), override));
     }
 
     @Override
@@ -131,6 +128,11 @@ final class EurekaTransport implements TransportClientFactory {
     @Override
     public void shutdown() {
       node.shutdown();
+    }
+
+    private <R> EurekaHttpResponse<R> noted(EurekaHttpResponse<R> response) {
+      nodes.responded(url);
+      return response;
     }
   }
 }

@@ -8,6 +8,6 @@ interface Listing {
   /** Whether the service has another instance that is UP and lacks {@link Stage#MARK}. Throws if that is unknown. */
   boolean hasSuccessor();
 
-  /** The name or address at which callers reach the instance, or null if that is unknown. */
+  /** The name or address at which callers reach the instance, or null if the registry has none. */
   String host();
 }
