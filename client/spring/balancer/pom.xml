@@ -94,17 +94,4 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
-  <build>
-    <plugins>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <!-- A test with all auto-configurations would otherwise look for Nacos at its default address. -->
-          <systemPropertyVariables>
-            <spring.cloud.nacos.discovery.enabled>false</spring.cloud.nacos.discovery.enabled>
-          </systemPropertyVariables>
-        </configuration>
-      </plugin>
-    </plugins>
-  </build>
 </project>
