@@ -26,6 +26,12 @@
       <artifactId>spring-boot-actuator</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Eureka's client sends its requests with this. -->
+    <dependency>
+      <groupId>org.springframework</groupId>
+      <artifactId>spring-web</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
   <!-- The starter's sources are in the folder above, and its tests run there. -->
   <build>

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Goal: with a cache folder, a caller's lists survive its restart. With muster.watch.only, it needs no list of
+"""Goal: with a cache folder, a caller's lists survive its restart. It reads only what it calls until its code reads
 Eureka's client, and polls only its own names where no stream works. A node that does not know an instance takes none
 away. Method: a Spring program with the installed starter calls instances by name, while its nodes fail. A lookup
 outside `soon` must succeed at the first attempt."""
@@ -22,7 +22,6 @@ from caller_case import BOOT, NO_FETCHES, A, B, CallerTest, path, register
 from spring_caller import BLOCKING, GATEWAY, SMALL_JVM, Caller, Instance
 from tap import Tap
 
-WATCH_ONLY = "muster.watch.only=true"
 FAST_POLLS = "eureka.client.registry-fetch-interval-seconds=1"
 
 
@@ -79,7 +78,7 @@ class Restarts(CallerTest):
             self.assertIn("b", self.caller.instances("orders"), "although the node's snapshot is older")
 
     def test_a_node_that_hangs_or_is_empty_leaves_the_lists_from_disk(self):
-        settings = (WATCH_ONLY, f"muster.cache-dir={self.cache}", "eureka.client.register-with-eureka=false")
+        settings = (f"muster.cache-dir={self.cache}",)
         register(self.node, "orders", A)
         with self.start(*settings, *GATEWAY):
             self.reaches("gateway", "orders", "a")
@@ -97,7 +96,7 @@ class Restarts(CallerTest):
             self.lists("orders", "")
 
 
-class WatchOnly(CallerTest):
+class OnlyWhatItCalls(CallerTest):
     """A reactive program without routes, and three nodes whose requests are recorded. The tests share them, because
     they start slowly, and are numbered because each leaves traces. The first needs a program that has read nothing
     else, and the third one that has not yet asked for the services. The last two kill nodes, and the fifth wipes
@@ -111,8 +110,7 @@ class WatchOnly(CallerTest):
             register(cls.nodes[0], service, A)
         cls.nodes.wait_equal()
         cls.taps = [cls.enterClassContext(Tap(node.port)) for node in cls.nodes]
-        cls.caller = cls.enterClassContext(Caller(cls.folder, BOOT, [tap.base for tap in cls.taps], WATCH_ONLY,
-                                                  NO_FETCHES, "eureka.client.fetch-registry=true"))
+        cls.caller = cls.enterClassContext(Caller(cls.folder, BOOT, [tap.base for tap in cls.taps], NO_FETCHES))
 
     def test_1_it_registers_and_reads_only_what_it_calls_also_for_actuator(self):
         self.assertEqual(self.caller.ask("web", "first"), "a")
@@ -121,8 +119,7 @@ class WatchOnly(CallerTest):
         self.assertEqual(health["status"], "UP")
         self.assertEqual(component(health, "discoveryClient")["details"]["services"], ["first"])
         self.assertEqual(component(health, "eureka")["details"]["applications"], {"FIRST": 1})
-        self.assertEqual(component(health, "eureka")["status"], "UNKNOWN")
-        self.assertEqual(self.caller.instances("first", "fetched"), {})
+        self.assertEqual(component(health, "eureka")["status"], "UP")
         reads = {target for tap in self.taps for method, target, _ in tap.since() if method == "GET"}
         self.assertEqual({target for target in reads if "first" not in target.lower()} - {"/v1/whoami"}, set())
         self.assertIn("/v1/watch?alive_ms=2000&vip=FIRST", reads)
@@ -169,8 +166,38 @@ class WatchOnly(CallerTest):
         self.assertIn(name, found)
 
 
+class EurekasClient(CallerTest):
+    """A program whose health is checked, and whose code later reads Eureka's client."""
+
+    def test_it_fetches_from_the_first_read_on(self):
+        def status():
+            return component(json.loads(self.caller.ask("actuator", "health")), "eureka")["status"]
+
+        def fetches():
+            return [target for _, target, _ in tap.since() if target in ("/eureka/apps/", "/eureka/apps/delta")]
+
+        node = self.enterContext(cluster.Node(cluster.free_port()))
+        tap = self.enterContext(Tap(node.port))
+        register(node, "orders", A)
+        self.caller = self.enterContext(Caller(self.folder, BOOT, [tap.base], FAST_POLLS,
+                                               "management.endpoint.health.status.http-mapping.out-of-service=200"))
+        (own,) = self.caller.instances("-", "own")
+        self.assertIn("fetching only what is called", self.caller.log.read_text())
+        self.soon(lambda: self.assertEqual(node.put(path("caller", own) + "/drain", {}).status, 200))
+        self.soon(lambda: self.assertEqual(status(), "OUT_OF_SERVICE"))
+        self.assertEqual(fetches(), [])
+
+        self.assertEqual(list(self.caller.instances("orders", "fetched")), ["a"])
+        register(node, "orders", B)
+        self.soon(lambda: self.assertEqual(sorted(self.caller.instances("orders", "fetched")), ["a", "b"]))
+        self.assertIn("/eureka/apps/delta", fetches())
+        self.soon(lambda: self.assertEqual(status(), "OUT_OF_SERVICE"))
+        self.caller.process.terminate()
+        self.soon(lambda: self.assertEqual(node.get(path("caller", own)).status, 404))
+
+
 class WithoutStreams(CallerTest):
-    """Programs with muster.watch.only whose server has no stream, or whose proxy holds it back."""
+    """Programs whose server has no stream, or whose proxy holds it back."""
 
     def awaits_a_poll(self, reads):
         """Waits until a poll that begins from now on is over. `reads` returns the targets so far."""
@@ -186,7 +213,7 @@ class WithoutStreams(CallerTest):
         proxy = self.enterContext(BufferingProxy(node.port))
         register(node, "orders", A, vip_address="Orders")
         register(node, "uncalled", A)
-        self.caller = self.enterContext(Caller(self.folder, BOOT, [proxy.base], WATCH_ONLY, FAST_POLLS, *BLOCKING))
+        self.caller = self.enterContext(Caller(self.folder, BOOT, [proxy.base], FAST_POLLS, *BLOCKING))
         self.assertEqual(self.caller.ask("rest", "orders"), "a")
         register(node, "orders-v2", B, vip_address="other,orders")
         self.reaches("feign", "orders", "ab")
@@ -225,7 +252,7 @@ class WithoutStreams(CallerTest):
         tap = self.enterContext(Tap(server.port))
         add("ORDERS", A, "Orders")
         add("UNCALLED", A, "uncalled")
-        self.caller = Caller(self.folder, BOOT, [tap.base], WATCH_ONLY, FAST_POLLS, *BLOCKING)
+        self.caller = Caller(self.folder, BOOT, [tap.base], FAST_POLLS, *BLOCKING)
         with self.caller:
             self.assertEqual(self.caller.ask("rest", "orders"), "a")
             add("ORDERS-V2", B, "orders")
@@ -239,7 +266,7 @@ class WithoutStreams(CallerTest):
             self.assertEqual(self.caller.ask("rest", "orders"), "b")
             self.assert_only_orders_was_polled(reads())
         add("ORDERS", A, "Orders")
-        self.caller = self.enterContext(Caller(self.folder, BOOT, [server.base], WATCH_ONLY, FAST_POLLS, *GATEWAY))
+        self.caller = self.enterContext(Caller(self.folder, BOOT, [server.base], FAST_POLLS, *GATEWAY))
         self.assertIn("orders", self.caller.ask("services"))
         self.reaches("gateway", "orders", "a")
         add("LATE", B, "late")

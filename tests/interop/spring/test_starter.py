@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Goal: with the starter, callers learn of changes from muster's stream, and use Eureka's list if there is none.
-Method: a Spring program with the installed starter calls instances by name. Its Eureka client fetches only at the
-start, so any change that the program sees came from the stream. SPRING_BOOT names the version: 3.5, 4 or newest."""
+"""Goal: with the starter, callers learn of changes from muster's stream, and poll if there is none.
+Method: a Spring program with the installed starter calls instances by name. It repeats no fetch and no poll,
+so any change that the program sees came from the stream. SPRING_BOOT names the version: 3.5, 4 or newest."""
 import json
 import re
 import secrets
@@ -66,6 +66,7 @@ class GatewayWithTls(CallerTest):
             *GATEWAY, "eureka.client.tls.enabled=true", "eureka.client.tls.trust-store-password=changeit",
             f"eureka.client.tls.trust-store=file:{trust_store(credentials, cls.folder)}"))
         cls.caller.ask("services")
+        cls.caller.ask("fetched")  # Eureka's client keeps the copy of this moment
 
     def test_each_kind_of_caller_follows_changes(self):
         self.follows_changes(self.nodes[0], ("rest", "template", "web", "feign", "gateway"))
@@ -142,7 +143,7 @@ class Blocking(CallerTest):
         cls.node = cls.enterClassContext(cluster.Node(cluster.free_port(), config="[v1]\nwatched_services = 8\n"))
         cls.tap = Tap(cls.node.port)
         cls.caller = cls.enterClassContext(Caller(cls.folder, BOOT, [cls.tap.base], NO_FETCHES, *BLOCKING))
-        cls.caller.ask("fetched")
+        cls.caller.ask("own")
 
     def requests(self):
         return [target for _, target, _ in self.tap.since() if target.startswith("/v1/")]
@@ -199,6 +200,9 @@ class Registration(CallerTest):
     def has_deregistered(self):
         return any(method == "DELETE" for method, _, _ in self.tap.since())
 
+    def has_fetched(self):
+        return any(method == "GET" and target == "/eureka/apps/" for method, target, _ in self.tap.since())
+
     def test_each_process_is_listed_and_stays_through_a_refresh(self):
         first = self.start("eureka.instance.metadata-map.colour=${colour:red}")
         second = self.start("eureka.instance.metadata-map.run=${random.uuid}", "eureka.client.healthcheck.enabled=true",
@@ -215,6 +219,7 @@ class Registration(CallerTest):
         self.assertEqual(self.own(first)["instanceId"], one["instanceId"])
         self.soon(lambda: self.assertEqual(self.listed(one).get("metadata", {}).get("colour"), "blue"))
         self.assertEqual(self.listed(one)["port"], one["port"]["$"])
+        self.assertFalse(self.has_fetched())
 
         first.process.terminate()
         first.process.wait(SOON_S)
@@ -226,6 +231,8 @@ class Registration(CallerTest):
         self.assertEqual(self.own(caller)["instanceId"], "mine")
         caller.ask("refresh", "greeting=hello")
         self.assertTrue(self.has_deregistered())
+        self.own(caller)
+        self.assertFalse(self.has_fetched())
 
 
 class TrustStoreOfTheJvm(CallerTest):
@@ -236,7 +243,7 @@ class TrustStoreOfTheJvm(CallerTest):
                "-Djavax.net.ssl.trustStorePassword=changeit")
         url = f"https://caller:{credentials.admin}@127.0.0.1:{node.port}/eureka/"
         self.caller = self.enterContext(Caller(self.folder, BOOT, [url], NO_FETCHES, *BLOCKING, jvm=jvm))
-        self.caller.ask("fetched")
+        self.caller.ask("own")
         self.follows_changes(node, ("rest",))
 
 
@@ -248,7 +255,7 @@ class HungNode(CallerTest):
         nodes = self.enterContext(cluster.Cluster())
         caller = self.enterContext(Caller(self.folder, BOOT, [f"http://{node.address}/eureka/" for node in nodes],
                                           NO_FETCHES))
-        caller.ask("fetched")
+        caller.ask("own")
         self.soon(lambda: self.assertTrue(any(counted(node, "registrations") for node in nodes)))
         home = next(node for node in nodes if counted(node, "registrations"))
         others = [node for node in nodes if node is not home]
@@ -258,7 +265,7 @@ class HungNode(CallerTest):
 
 
 class JavaServer(CallerTest):
-    def test_eurekas_list_is_used(self):
+    def test_polls_take_the_place_of_the_stream(self):
         server = self.enterContext(servers.Spring(self.folder))
         self.caller = self.enterContext(Caller(self.folder, BOOT, [server.base], *GATEWAY,
                                                "eureka.client.registry-fetch-interval-seconds=1"))

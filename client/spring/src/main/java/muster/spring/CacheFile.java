@@ -38,10 +38,6 @@ final class CacheFile<T> {
     offer = new Offer<>(list, confirmedAtMs);
   }
 
-  boolean hasOffer() {
-    return offer != null;
-  }
-
   /** Notes that an earlier process has left a file, which an empty list must then replace. */
   void found() {
     exists = true;

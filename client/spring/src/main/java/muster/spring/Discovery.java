@@ -20,11 +20,12 @@ import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.discovery.event.HeartbeatEvent;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.ApplicationListener;
+import org.springframework.util.Assert;
 import org.springframework.util.StringUtils;
 
 /**
- * What both discovery clients know beyond Eureka's list. A stream's list comes first, then that of Eureka's client or
- * of a poll, and then the one from disk. Sends no request until the program asks. Thread-safe.
+ * The lists of both discovery clients. They come from a stream, or else from polls, or else from disk. Sends no request
+ * until the program asks. Thread-safe.
  */
 final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoCloseable {
   private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
@@ -33,13 +34,13 @@ final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoClosea
   private final Nodes nodes;
   private final ApplicationEventPublisher publisher;
   private final Runnable emptyCaches;
-  private final boolean watchOnly;
+  private final boolean defersFetches;
   private final InstanceLists lists;
   private final ServiceNames services = new ServiceNames();
   private final DiskCache disk;
   private final InstanceWatcher watcher;
-  private final ServicePoller poller;
-  private final Fallback fallback;
+  private final ServicePoller servicePoller;
+  private final EurekaPoller eurekaPoller;
   /** Eureka's heartbeats have a Long that counts up. These count down, so that no two are equal. */
   private final AtomicLong heartbeats = new AtomicLong();
   /** Listeners may be slow, so they get a thread of their own. One event that waits stands for all later changes. */
@@ -53,83 +54,94 @@ final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoClosea
     this.nodes = nodes;
     this.publisher = publisher;
     this.emptyCaches = emptyCaches;
-    watchOnly = settings.watchOnly() && !config.shouldFetchRegistry() && appliesWith(config);
+    defersFetches = settings.watchOnly() && appliesWith(config) && !config.shouldEnforceFetchRegistryAtInit()
+        && !StringUtils.hasText(config.getBackupRegistryImpl());
     boolean onlyUp = config.shouldFilterOnlyUpInstances();
     CacheFolder folder = settings.cacheDir() == null ? null
         : new CacheFolder(settings.cacheDir(), nodes::roots, settings.isDefaultDir() ? nodes::credential : null);
     lists = new InstanceLists(onlyUp, emptyCaches);
     disk = new DiskCache(folder, lists, services, this::changed);
-    watcher = new InstanceWatcher(nodes, watchOnly, lists, disk, this::changed);
-    poller = new ServicePoller(nodes, watchOnly, onlyUp, services, disk, this::announce);
-    if (watchOnly) {
-      WatchOnly polls = new WatchOnly(nodes, watcher, poller, lists, services, disk, this::changed);
-      polls.start(config.getRegistryFetchIntervalSeconds(), emptyCaches, this::publishHeartbeat);
-      fallback = polls;
-    } else {
-      fallback = new EurekaFetches(watcher, poller, lists, services, disk, emptyCaches);
-    }
+    watcher = new InstanceWatcher(nodes, lists, disk, this::changed);
+    servicePoller = new ServicePoller(nodes, onlyUp, services, disk, this::announce);
+    eurekaPoller = new EurekaPoller(nodes, watcher, servicePoller, lists, services, onlyUp, this::polled);
+    // What would follow each fetch of Eureka's client. Listeners such as Spring Boot Admin rely on the heartbeat.
+    eurekaPoller.start(Math.max(config.getRegistryFetchIntervalSeconds(), 1), () -> {
+      lists.shuffle();
+      emptyCaches.run();
+      publishHeartbeat();
+    });
   }
 
   /** With other settings, Eureka's client asks other servers or lists other instances than the stream would. */
-  static boolean appliesWith(EurekaClientConfig config) {
+  private static boolean appliesWith(EurekaClientConfig config) {
     return !config.shouldUseDnsForFetchingServiceUrls()
         && !StringUtils.hasText(config.getRegistryRefreshSingleVipAddress())
         && !StringUtils.hasText(config.fetchRegistryForRemoteRegions());
   }
 
-  /** Whether Eureka's client fetches nothing, so that all lists come from here. */
-  boolean watchOnly() {
-    return watchOnly;
+  /** Whether the starter's lists are used at all. */
+  boolean applies() {
+    return appliesWith(config);
+  }
+
+  /** Whether Eureka's client should fetch nothing until it is read. */
+  boolean defersFetches() {
+    return defersFetches;
+  }
+
+  /**
+   * Whether to read Eureka's client for what no stream has. The program may have given that client its own way to
+   * authenticate or to connect. But nodes that are only down or slow must not make a fleet begin to fetch everything.
+   */
+  boolean needsEurekasList() {
+    return config.shouldFetchRegistry()
+        && (!applies() || (defersFetches ? eurekaPoller.isRefused() : eurekaPoller.isFailing()));
+  }
+
+  Nodes nodes() {
+    return nodes;
   }
 
   /** The stream's list of a VIP address. Without one, call {@link #follow} and then {@link #bestList}. */
   Optional<List<ServiceInstance>> instances(String vip) {
-    boolean isKnown = vip != null && watcher.covers(vip) && disk.isRestored(vip);
-    return isKnown ? Optional.of(lists.instances(vip)) : Optional.empty();
+    Assert.notNull(vip, "The name of the service is null");
+    return watcher.covers(vip) && disk.isRestored(vip) ? Optional.of(lists.instances(vip)) : Optional.empty();
   }
 
   /** Adds a VIP address to the stream. The result completes when the caller should no longer wait for its list. */
-  CompletableFuture<Void> follow(String vip, boolean eurekaHasInstances) {
-    return appliesWith(config) ? fallback.follow(vip, eurekaHasInstances) : DONE;
+  CompletableFuture<Void> follow(String vip) {
+    if (!applies()) {
+      return DONE;
+    }
+    // Each lookup has to wait for its list. So a program that goes through all services gets the rest at once.
+    if (watcher.hasManyNames() && !watcher.wanted().has(vip) && services.list().contains(vip)) {
+      services.list().forEach(eurekaPoller::noteSpelling);
+      watcher.follow(services.list());
+    }
+    eurekaPoller.noteSpelling(vip);
+    return CompletableFuture.allOf(disk.restore(vip), watcher.follow(vip))
+        .thenCompose(done -> watcher.covers(vip) ? DONE : eurekaPoller.firstPoll(vip));
   }
 
-  /** The list to use after {@link #follow}. {@code ofEureka} must not change afterwards. */
+  /** The list to use after {@link #follow}. {@code ofEureka} is empty unless {@link #needsEurekasList}. */
   List<ServiceInstance> bestList(String vip, List<ServiceInstance> ofEureka) {
-    return watcher.covers(vip) ? lists.instances(vip) : fallback.list(vip, ofEureka);
+    return watcher.covers(vip) || ofEureka.isEmpty() ? lists.instances(vip) : ofEureka;
   }
 
   /** Begins to follow the names of the services. The result completes when the caller should no longer wait. */
   CompletableFuture<Void> followServices() {
-    return appliesWith(config) ? fallback.followServices() : DONE;
+    return !applies() ? DONE : CompletableFuture.allOf(disk.restoreServices(), servicePoller.follow())
+        .thenCompose(done -> servicePoller.covers() ? DONE : eurekaPoller.firstPollOfServices());
   }
 
   /**
-   * The names of the services, after {@link #followServices}. They include those whose instances are preserved, so that
+   * As {@link #bestList}, for the names of the services. They include those whose instances are preserved, so that
    * Gateway keeps the routes.
    */
   List<String> services(List<String> ofEureka) {
-    if (!appliesWith(config)) {
-      return ofEureka;
-    }
-    boolean eurekaApplies = !poller.covers() && !ofEureka.isEmpty();
-    if (eurekaApplies) {
-      disk.saveServices(ofEureka);
-    }
-    Set<String> names = new TreeSet<>(eurekaApplies ? ofEureka : services.list());
+    Set<String> names = new TreeSet<>(servicePoller.covers() || ofEureka.isEmpty() ? services.list() : ofEureka);
     names.addAll(lists.services());
-    List<String> ordered = new ArrayList<>(); // as in Eureka's list, with the newer ones at the end
-    for (String name : ofEureka) {
-      if (names.remove(name)) {
-        ordered.add(name);
-      }
-    }
-    ordered.addAll(names);
-    return ordered;
-  }
-
-  /** The names for a health check, which must cost the registry nothing. */
-  List<String> servicesAtHand(List<String> ofEureka) {
-    return watchOnly ? services(ofEureka) : ofEureka;
+    return new ArrayList<>(names);
   }
 
   /** The instances that the starter has, in the form of Eureka's list. */
@@ -144,6 +156,18 @@ final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoClosea
     return all;
   }
 
+  private void polled(EurekaPoller.Need need) {
+    if (!need.scope().isEmpty()) {
+      watcher.eurekaFetched();
+      disk.save(need.scope());
+    }
+    if (need.services()) {
+      servicePoller.eurekaFetched();
+      disk.saveServices(services.list());
+    }
+    changed();
+  }
+
   private void changed() {
     emptyCaches.run();
     announce();
@@ -151,7 +175,7 @@ final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoClosea
 
   /** Gateway builds its routes again after a heartbeat with a new value. */
   private void announce() {
-    if (poller.isStarted()) {
+    if (servicePoller.isStarted()) {
       publishHeartbeat();
     }
   }
@@ -162,20 +186,18 @@ final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoClosea
 
   @Override
   public void onApplicationEvent(HeartbeatEvent event) {
-    if (event.getSource() instanceof EurekaClient client) {
-      eurekaFetched(client, System.nanoTime());
+    if (event.getSource() instanceof EurekaClient && needsEurekasList()) {
+      watcher.eurekaFetched();
+      servicePoller.eurekaFetched();
+      emptyCaches.run();
     }
-  }
-
-  void eurekaFetched(EurekaClient client, long nowNs) {
-    fallback.eurekaFetched(client, nowNs);
   }
 
   @Override
   public void close() {
     watcher.close();
-    poller.close();
-    fallback.close();
+    servicePoller.close();
+    eurekaPoller.close();
     disk.close();
     announcer.shutdownNow();
     nodes.close();

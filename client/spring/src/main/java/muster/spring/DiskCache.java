@@ -70,10 +70,6 @@ final class DiskCache implements AutoCloseable {
     thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
   }
 
-  boolean isEnabled() {
-    return folder != null;
-  }
-
   /** Reads the file of a VIP address, unless that has been done. The result completes then, or after a time limit. */
   CompletableFuture<Void> restore(String vip) {
     String key = InstanceLists.key(vip);
@@ -96,28 +92,13 @@ final class DiskCache implements AutoCloseable {
     return known == null ? !hasRoomFor(key) : known.restored().isDone();
   }
 
-  /** Whether the file, if there is one, has the newest list of this address that the program has seen. */
-  boolean isNewest(String vip) {
-    Vip known = vips.get(InstanceLists.key(vip));
-    return known != null && !known.file().hasOffer();
-  }
-
-  /** The addresses that get a file, in upper case. */
-  Set<String> vips() {
-    return vips.keySet();
-  }
-
-  /** Stores the starter's lists of these addresses, which the registry has just confirmed. */
+  /** Stores the lists that the registry has just confirmed, except those whose files are still to be read. */
   void save(Scope confirmed) {
-    vips.keySet().stream().filter(confirmed::has).forEach(vip -> save(vip, lists.instances(vip)));
-  }
-
-  /** Stores a list that the registry has just confirmed, unless the file of the address is still to be read. */
-  void save(String vip, List<ServiceInstance> instances) {
-    Vip known = vips.get(InstanceLists.key(vip));
-    if (known != null && known.restored().isDone()) {
-      known.file().offer(instances, System.currentTimeMillis());
-    }
+    vips.forEach((key, vip) -> {
+      if (confirmed.has(key) && vip.restored().isDone()) {
+        vip.file().offer(lists.instances(key), System.currentTimeMillis());
+      }
+    });
   }
 
   /**

@@ -2,6 +2,7 @@ package muster.spring;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.netflix.appinfo.InstanceInfo;
+import com.netflix.appinfo.InstanceInfo.InstanceStatus;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -56,6 +57,19 @@ record EurekaApi(Nodes nodes, Node node, boolean acceptsIsolated) {
       }
     }
     return found;
+  }
+
+  /** UNKNOWN if the node does not have the instance. */
+  InstanceStatus statusOf(InstanceInfo instance) throws IOException {
+    try {
+      JsonNode found = get("/apps/" + Nodes.encode(instance.getAppName()) + "/" + Nodes.encode(instance.getId()));
+      return InstanceStatus.toEnum(found.required("instance").required("status").asText());
+    } catch (Follower.Refused refused) {
+      if (refused.status != 404) {
+        throw refused;
+      }
+      return InstanceStatus.UNKNOWN;
+    }
   }
 
   /**

@@ -16,13 +16,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import javax.net.ssl.SSLException;
 import muster.spring.Nodes.Node;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 
 /**
- * Takes the place of the fetches of Eureka's client, with {@code muster.watch.only}. At their interval, it polls the
- * lists that the program needs and that no stream supplies. While streams work, it sends nothing. Thread-safe.
+ * Takes the place of the fetches of Eureka's client. At their interval, it polls the lists that the program needs and
+ * that no stream supplies. While streams work, it sends nothing. Thread-safe.
  */
 final class EurekaPoller implements AutoCloseable {
   private static final Log LOG = LogFactory.getLog(EurekaPoller.class);
@@ -33,6 +34,8 @@ final class EurekaPoller implements AutoCloseable {
   private static final long LONG_WAIT_MS = 8_000;
   /** Each name takes two requests. For more names than this, one request for the whole registry is made. */
   private static final int SINGLE_NAMES_MAX = 32;
+  /** Redirects, missing credentials and unknown paths. Eureka's client may get past them. */
+  private static final Set<Integer> OBJECTIONS = Set.of(301, 302, 303, 307, 308, 400, 401, 403, 404);
 
   /** What to poll: some VIP addresses, and maybe the names of all services. */
   record Need(Scope scope, boolean services) {
@@ -60,6 +63,7 @@ final class EurekaPoller implements AutoCloseable {
   private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(
       1, Follower.threads("muster-polls"), new ScheduledThreadPoolExecutor.DiscardPolicy());
   private volatile boolean failing;
+  private volatile boolean refused;
   // Guarded by this.
   /** What has had its first poll, even one that failed. */
   private Need tried = new Need(Scope.NONE, false);
@@ -96,6 +100,16 @@ final class EurekaPoller implements AutoCloseable {
         LOG.warn("Cannot announce the end of an interval", failure);
       }
     }, intervalS, intervalS, TimeUnit.SECONDS);
+  }
+
+  /** Whether the last poll has failed at all nodes. */
+  boolean isFailing() {
+    return failing;
+  }
+
+  /** Whether it has, and a node has objected to the request itself or to its TLS. */
+  boolean isRefused() {
+    return failing && refused;
   }
 
   /** Call it before the stream is asked for the address. */
@@ -164,10 +178,12 @@ final class EurekaPoller implements AutoCloseable {
   /** Returns false if a stream has sent lists meanwhile, which may be newer than the response. */
   private boolean pollAnyNode(Need need, long batches) {
     String lastFailure = "eureka.client.service-url has no URL with http or https";
+    boolean hasObjected = false;
     Queue<EurekaApi> attempts = new ArrayDeque<>();
     try {
       List<Node> all = new ArrayList<>(nodes.list());
-      Collections.rotate(all, -Math.max(all.indexOf(current), 0));
+      // The first poll follows a wait for the stream, which begins at the first node. So that one may hang.
+      Collections.rotate(all, all.contains(current) ? -all.indexOf(current) : -1);
       all.forEach(node -> attempts.add(new EurekaApi(nodes, node, false)));
     } catch (RuntimeException badSettings) {
       lastFailure = badSettings.toString();
@@ -179,15 +195,19 @@ final class EurekaPoller implements AutoCloseable {
       } catch (IOException | RuntimeException failure) {
         LOG.debug("Cannot poll " + api.node(), failure);
         lastFailure = "at " + api.node() + ": " + failure;
-        if (failure instanceof Follower.Refused refused && refused.status == EurekaApi.ISOLATED_STATUS
-            && !api.acceptsIsolated()) {
+        int status = failure instanceof Follower.Refused response ? response.status : 0;
+        hasObjected |= failure instanceof SSLException || OBJECTIONS.contains(status);
+        if (status == EurekaApi.ISOLATED_STATUS && !api.acceptsIsolated()) {
           attempts.add(new EurekaApi(nodes, api.node(), true));
         }
       }
     }
     if (!failing && !thread.isShutdown()) {
-      LOG.warn("Cannot poll any node either, so the lists stay as they are. The last attempt: " + lastFailure);
+      LOG.warn("Cannot poll any node either, so "
+          + (hasObjected ? "Eureka's client tries to fetch the lists" : "the lists stay as they are")
+          + ". The last attempt: " + lastFailure);
     }
+    refused = hasObjected;
     failing = true;
     current = null;
     return true;

@@ -19,8 +19,8 @@ import org.apache.hc.core5.http.ClassicHttpResponse;
 
 /**
  * A thread that repeats a request at one node, and goes to the next node when it fails. While no node responds, what
- * it has learnt stays in use, since Eureka's list is older. That changes when a fetch or a poll through Eureka's API
- * succeeds, and the request still fails everywhere.
+ * it has learnt stays in use. That changes when a poll or a fetch through Eureka's API succeeds, and the request still
+ * fails everywhere.
  */
 abstract class Follower {
   static final ObjectMapper JSON = new ObjectMapper();
@@ -62,8 +62,6 @@ abstract class Follower {
   }
 
   final Nodes nodes;
-  /** Whether Eureka's client has no list, so that the starter's must never be dropped. */
-  final boolean watchOnly;
   private final String subject;
   private final Thread thread;
   private final AtomicInteger failuresSinceFetch = new AtomicInteger(NO_FETCH);
@@ -77,9 +75,8 @@ abstract class Follower {
   private boolean othersFailed;
   private long beganNs;
 
-  Follower(Nodes nodes, boolean watchOnly, String subject) {
+  Follower(Nodes nodes, String subject) {
     this.nodes = nodes;
-    this.watchOnly = watchOnly;
     this.subject = subject;
     thread = threads("muster-" + subject).newThread(this::run);
   }
@@ -238,9 +235,8 @@ abstract class Follower {
     allFailed();
     if (!warned) {
       warned = true;
-      LOG.warn("Cannot follow the " + subject + " at any node, so changes arrive only when "
-          + (watchOnly ? "the starter polls" : "Eureka's client fetches") + " them. The last attempt, at " + node + ": "
-          + failure);
+      LOG.warn("Cannot follow the " + subject + " at any node, so changes arrive only by polls. The last attempt, at "
+          + node + ": " + failure);
     }
     boolean refused = !hasData && failure instanceof Refused response && response.status < 500;
     long doubled = PAUSE_MS << Math.min(failures - nodeCount, 16);

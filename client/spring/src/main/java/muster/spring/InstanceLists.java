@@ -214,13 +214,6 @@ final class InstanceLists {
     return show();
   }
 
-  /** Removes the instances from disk that no stream has judged, because Eureka's list has taken their place. */
-  synchronized void dropRestored() {
-    fromDiskOrPoll.stream().filter(name -> !preservedUntilNs.containsKey(name)).toList()
-        .forEach(name -> set(name, null));
-    show();
-  }
-
   synchronized void shuffle() {
     byVip.forEach((vip, instances) -> {
       instances.replaceAll((name, old) -> new Ranked(ThreadLocalRandom.current().nextLong(), old.instance()));
@@ -231,13 +224,6 @@ final class InstanceLists {
   private List<ServiceInstance> ordered(String vip) {
     return byVip.get(vip).values().stream().sorted(Comparator.comparingLong(Ranked::rank)).map(Ranked::instance)
         .toList();
-  }
-
-  synchronized void clear() {
-    List.of(byService, byVip, preservedUntilNs, shownLists).forEach(Map::clear);
-    shownServices.clear();
-    List.of(weightless, fromDiskOrPoll, outdated).forEach(Set::clear);
-    answered = Scope.NONE;
   }
 
   private List<Name> known() {

@@ -45,8 +45,8 @@ final class InstanceWatcher extends Follower {
   private boolean wasSure;
 
   /** The thread calls {@code changed} when a name gets its first list, gets its first instance or loses its last. */
-  InstanceWatcher(Nodes nodes, boolean watchOnly, InstanceLists lists, DiskCache disk, Runnable changed) {
-    super(nodes, watchOnly, "instances");
+  InstanceWatcher(Nodes nodes, InstanceLists lists, DiskCache disk, Runnable changed) {
+    super(nodes, "instances");
     this.lists = lists;
     this.changed = changed;
     this.disk = disk;
@@ -193,9 +193,6 @@ final class InstanceWatcher extends Follower {
   void forget() {
     covered = Scope.NONE;
     cursor = null;
-    if (!watchOnly) {
-      lists.clear();
-    }
     changed.run();
   }
 }

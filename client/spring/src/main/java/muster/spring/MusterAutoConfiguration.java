@@ -4,15 +4,16 @@ import com.netflix.appinfo.EurekaInstanceConfig;
 import com.netflix.discovery.AbstractDiscoveryClientOptionalArgs;
 import com.netflix.discovery.EurekaClient;
 import com.netflix.discovery.EurekaClientConfig;
+import java.nio.file.Path;
 import java.util.Optional;
-import org.apache.commons.logging.LogFactory;
-import org.springframework.beans.factory.BeanFactory;
+import muster.spring.balancer.Feature;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.autoconfigure.condition.SearchStrategy;
 import org.springframework.cloud.client.ConditionalOnBlockingDiscoveryEnabled;
 import org.springframework.cloud.client.ConditionalOnDiscoveryEnabled;
 import org.springframework.cloud.client.ConditionalOnReactiveDiscoveryEnabled;
@@ -69,23 +70,23 @@ public class MusterAutoConfiguration {
   }
 
   @Bean
-  @Conditional(IsWatchOnly.class)
-  static WithoutFetches musterWithoutFetches(BeanFactory beans) {
-    return new WithoutFetches(beans);
-  }
-
-  @Bean
   Discovery musterDiscovery(EurekaClientConfig config, ObjectProvider<AbstractDiscoveryClientOptionalArgs<?>> tls,
       ObjectProvider<EurekaInstanceConfig> instance, ApplicationEventPublisher publisher, BalancerCaches caches,
       Environment environment) {
     EurekaInstanceConfig own = instance.getIfUnique();
     Nodes nodes = new Nodes(config, tls.getIfUnique(), own == null ? null : own.getAppname());
-    Settings settings = Settings.of(environment, nodes::roots);
-    Discovery discovery = new Discovery(config, settings, nodes, publisher, caches::changed);
-    LogFactory.getLog(MusterAutoConfiguration.class).info("muster's starter has "
-        + (settings.cacheDir() == null ? "no cache folder" : "the cache folder " + settings.cacheDir().toAbsolutePath())
-        + ", and " + Settings.WATCH_ONLY + " is " + (discovery.watchOnly() ? "on" : "off"));
-    return discovery;
+    return new Discovery(config, Settings.of(environment, nodes::roots), nodes, publisher, caches::changed);
+  }
+
+  @Bean
+  Feature musterStreamFeature(Discovery discovery) {
+    return discovery.applies() ? new Feature("lists by stream") : null;
+  }
+
+  @Bean
+  Feature musterDiskFeature(Discovery discovery, Environment environment) {
+    Path folder = Settings.of(environment, discovery.nodes()::roots).cacheDir();
+    return discovery.applies() && folder != null ? new Feature("lists on disk in " + folder.toAbsolutePath()) : null;
   }
 
   static class IsEnabled implements Condition {
@@ -95,10 +96,10 @@ public class MusterAutoConfiguration {
     }
   }
 
-  static class IsWatchOnly implements Condition {
+  static class AsksForWatchOnly implements Condition {
     @Override
     public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-      return Settings.isWatchOnly(context.getEnvironment());
+      return Settings.asksForWatchOnly(context.getEnvironment());
     }
   }
 
@@ -111,8 +112,23 @@ public class MusterAutoConfiguration {
     @ConditionalOnProperty(name = "eureka.client.fetch-registry", matchIfMissing = true)
     static class Fetches {}
 
-    @Conditional(IsWatchOnly.class)
+    @Conditional(AsksForWatchOnly.class)
     static class WatchesOnly {}
+  }
+
+  /** A client that the program has made itself fetches as usual. */
+  @Configuration(proxyBeanMethods = false)
+  @ConditionalOnMissingBean(value = EurekaClient.class, search = SearchStrategy.CURRENT)
+  static class OnDemand {
+    @Bean
+    static ClientReplacer musterClientReplacer() {
+      return new ClientReplacer();
+    }
+
+    @Bean
+    Feature musterOnDemandFeature(Discovery discovery) {
+      return discovery.defersFetches() ? new Feature("fetching only what is called") : null;
+    }
   }
 
   @Configuration(proxyBeanMethods = false)

@@ -84,7 +84,12 @@ final class Nodes {
     this.config = config;
     this.tls = tls;
     boolean isNamed = StringUtils.hasText(ownName) && !ownName.equalsIgnoreCase(NAME_OF_UNNAMED);
-    this.ownName = isNamed ? URLEncoder.encode(ownName, UTF_8).replace("+", "%20") : null;
+    this.ownName = isNamed ? encode(ownName) : null;
+  }
+
+  /** Percent-encodes a text for a header or a path. */
+  static String encode(String text) {
+    return URLEncoder.encode(text, UTF_8).replace("+", "%20");
   }
 
   /** The nodes of the current settings, zone by zone. Within a zone, each program has its own order. */

@@ -53,9 +53,4 @@ final class ServiceNames {
     }
     names = Stream.concat(names.stream(), stored.stream()).distinct().sorted().toList();
   }
-
-  synchronized void clear() {
-    preservedUntilNs.clear();
-    names = List.of();
-  }
 }

@@ -37,8 +37,8 @@ final class ServicePoller extends Follower {
   private long readNs;
 
   /** The thread calls {@code changed} when the names have changed. */
-  ServicePoller(Nodes nodes, boolean watchOnly, boolean onlyUp, ServiceNames names, DiskCache disk, Runnable changed) {
-    super(nodes, watchOnly, "services");
+  ServicePoller(Nodes nodes, boolean onlyUp, ServiceNames names, DiskCache disk, Runnable changed) {
+    super(nodes, "services");
     this.onlyUp = onlyUp;
     this.names = names;
     this.changed = changed;
@@ -82,9 +82,7 @@ final class ServicePoller extends Follower {
       tagOfNames = asksForContent ? tagOfNames : tag;
     }
     response.close();
-    // Otherwise the names are those that Eureka's client would get from this node.
-    boolean doubtful = (watchOnly || disk.isEnabled()) && mayLackInstances(response);
-    final boolean announce = names.accept(listed, doubtful, System.nanoTime()) || !covers;
+    final boolean announce = names.accept(listed, mayLackInstances(response), System.nanoTime()) || !covers;
     covers = true;
     failing = false;
     confirm(node);
@@ -110,9 +108,6 @@ final class ServicePoller extends Follower {
   @Override
   void forget() {
     covers = false;
-    if (!watchOnly) {
-      names.clear();
-    }
     tagOfNames = null;
     tagOfContent = null;
     pollWasQuiet = false;

@@ -11,7 +11,7 @@ import org.springframework.util.StringUtils;
 /**
  * The starter's own settings for its lists.
  *
- * @param watchOnly whether the starter supplies all lists, and Eureka's client fetches none
+ * @param watchOnly whether Eureka's client may wait with its fetches until the program reads from it
  * @param cacheDir the folder in which lists survive a restart, or null
  * @param isDefaultDir whether the program has named no folder
  */
@@ -27,15 +27,16 @@ record Settings(boolean watchOnly, Path cacheDir, boolean isDefaultDir) {
 
   /** {@code nodes} gives the URLs of the configured nodes, without credentials. */
   static Settings of(Environment properties, Supplier<List<String>> nodes) {
+    boolean watchOnly = isOn(properties, WATCH_ONLY, true);
     String folder = properties.getProperty(CACHE_DIR);
     if (folder == null) {
-      return new Settings(isWatchOnly(properties), DefaultFolder.of(properties, nodes).orElse(null), true);
+      return new Settings(watchOnly, DefaultFolder.of(properties, nodes).orElse(null), true);
     }
     boolean isOff = !StringUtils.hasText(folder) || folder.equals("none");
-    return new Settings(isWatchOnly(properties), isOff ? null : Path.of(folder));
+    return new Settings(watchOnly, isOff ? null : Path.of(folder));
   }
 
-  static boolean isWatchOnly(Environment properties) {
+  static boolean asksForWatchOnly(Environment properties) {
     return isOn(properties, WATCH_ONLY, false);
   }
 

@@ -23,8 +23,9 @@ class SettingsWarnings implements InitializingBean {
   private static final Log LOG = LogFactory.getLog(SettingsWarnings.class);
   private static final List<String> KNOWN = List.of(Settings.CACHE_DIR, Settings.ENABLED, Settings.WATCH_ONLY);
   private static final ConfigurationPropertyName MUSTER = ConfigurationPropertyName.of("muster");
-  /** The balancer checks its own settings. */
-  private static final ConfigurationPropertyName BALANCER = MUSTER.append("balancer");
+  /** Other classes check the settings below these. */
+  private static final List<String> GROUPS =
+      List.of("muster.balancer", "muster.lists", "muster.readiness", "muster.shutdown");
 
   private final Environment environment;
 
@@ -36,7 +37,7 @@ class SettingsWarnings implements InitializingBean {
   public void afterPropertiesSet() {
     for (String name : unknownNames()) {
       LOG.warn("The setting " + name + " is unknown, and has no effect. The starter has " + String.join(", ", KNOWN)
-          + " and " + BALANCER + ".*");
+          + ", and those below " + String.join(", ", GROUPS));
     }
     if (!isBoolean(Settings.ENABLED)) {
       LOG.warn(Settings.ENABLED + " is neither true nor false, so the starter stays on");
@@ -45,7 +46,7 @@ class SettingsWarnings implements InitializingBean {
       if (environment.containsProperty(Settings.CACHE_DIR)) {
         warnOfDisabled(Settings.CACHE_DIR);
       }
-      if (!isBoolean(Settings.WATCH_ONLY) || Settings.isWatchOnly(environment)) {
+      if (!isBoolean(Settings.WATCH_ONLY) || Settings.asksForWatchOnly(environment)) {
         warnOfDisabled(Settings.WATCH_ONLY);
       }
     }
@@ -77,7 +78,8 @@ class SettingsWarnings implements InitializingBean {
   }
 
   private static boolean isUnknown(ConfigurationPropertyName name) {
-    return MUSTER.isAncestorOf(name) && !BALANCER.isAncestorOf(name)
+    return MUSTER.isAncestorOf(name)
+        && GROUPS.stream().map(ConfigurationPropertyName::of).noneMatch(group -> group.isAncestorOf(name))
         && KNOWN.stream().map(ConfigurationPropertyName::of).noneMatch(name::equals);
   }
 }

@@ -7,7 +7,7 @@ import java.util.List;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.netflix.eureka.EurekaDiscoveryClient;
 
-/** Answers from muster's stream, or else from Eureka's list. */
+/** Answers from the starter's lists. */
 class WatchingDiscoveryClient extends EurekaDiscoveryClient {
   private final Discovery discovery;
 
@@ -18,21 +18,18 @@ class WatchingDiscoveryClient extends EurekaDiscoveryClient {
 
   @Override
   public List<ServiceInstance> getInstances(String vip) {
-    List<ServiceInstance> watched = discovery.instances(vip).orElseGet(() -> {
-      List<ServiceInstance> fetched = super.getInstances(vip);
-      discovery.follow(vip, !fetched.isEmpty()).join();
-      return discovery.bestList(vip, fetched);
-    });
-    return new ArrayList<>(watched);
+    return new ArrayList<>(discovery.instances(vip).orElseGet(() -> {
+      discovery.follow(vip).join();
+      return discovery.bestList(vip, discovery.needsEurekasList() ? super.getInstances(vip) : List.of());
+    }));
   }
 
   @Override
   public List<String> getServices() {
-    List<String> fetched = super.getServices();
-    if (HealthIndicators.areCalling()) {
-      return discovery.servicesAtHand(fetched);
+    if (Callers.isHealthCheck()) {
+      return discovery.defersFetches() ? discovery.services(List.of()) : super.getServices();
     }
     discovery.followServices().join();
-    return discovery.services(fetched);
+    return discovery.services(discovery.needsEurekasList() ? super.getServices() : List.of());
   }
 }

@@ -10,7 +10,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** Answers from muster's stream, or else from Eureka's list. Each subscription reads anew, as Gateway expects. */
+/** Answers from the starter's lists. Each subscription reads anew, as Gateway expects. */
 class WatchingReactiveDiscoveryClient extends EurekaReactiveDiscoveryClient {
   private final Discovery discovery;
 
@@ -22,21 +22,25 @@ class WatchingReactiveDiscoveryClient extends EurekaReactiveDiscoveryClient {
   @Override
   public Flux<ServiceInstance> getInstances(String vip) {
     return Mono.defer(() -> Mono.justOrEmpty(discovery.instances(vip)))
-        .switchIfEmpty(Mono.defer(() -> super.getInstances(vip).collectList().flatMap(list -> follow(vip, list))))
+        .switchIfEmpty(Mono.defer(() -> after(discovery.follow(vip), ifNeeded(super.getInstances(vip))))
+            .map(ofEureka -> discovery.bestList(vip, ofEureka)))
         .flatMapIterable(list -> list);
   }
 
   @Override
   public Flux<String> getServices() {
-    Mono<List<String>> fetched = super.getServices().collectList();
-    if (HealthIndicators.areCalling()) {
-      return fetched.flatMapIterable(discovery::servicesAtHand);
+    if (Callers.isHealthCheck()) {
+      return discovery.defersFetches() ? Flux.defer(() -> Flux.fromIterable(discovery.services(List.of())))
+          : super.getServices();
     }
-    return Mono.defer(() -> after(discovery.followServices(), fetched)).flatMapIterable(discovery::services);
+    return Mono.defer(() -> after(discovery.followServices(), ifNeeded(super.getServices())))
+        .flatMapIterable(discovery::services);
   }
 
-  private Mono<List<ServiceInstance>> follow(String vip, List<ServiceInstance> fetched) {
-    return after(discovery.follow(vip, !fetched.isEmpty()), Mono.fromSupplier(() -> discovery.bestList(vip, fetched)));
+  /** The first read of Eureka's client blocks. */
+  private <T> Mono<List<T>> ifNeeded(Flux<T> ofEureka) {
+    return Mono.defer(() -> discovery.needsEurekasList()
+        ? ofEureka.collectList().subscribeOn(Schedulers.boundedElastic()) : Mono.just(List.of()));
   }
 
   private static <T> Mono<T> after(CompletableFuture<Void> ready, Mono<T> next) {

@@ -46,13 +46,13 @@ class DefaultFolderTest {
   }
 
   private Discovery start(PlayedNode node) {
-    return new Discovery(node.config, new Settings(false, folder, true), new Nodes(node.config, null, null),
+    return new Discovery(node.config, new Settings(true, folder, true), new Nodes(node.config, null, null),
         event -> {}, () -> {});
   }
 
   private List<String> ordersAfterStart(PlayedNode node) {
     try (Discovery discovery = start(node)) {
-      discovery.follow("orders", false).join();
+      discovery.follow("orders").join();
       return Events.ids(discovery.bestList("orders", List.of()));
     }
   }
@@ -70,7 +70,7 @@ class DefaultFolderTest {
       one.required("nodes").forEach(node -> nodes.add(node.asText()));
       Settings settings = Settings.of(environment, () -> nodes);
       Path wanted = one.get("files").isNull() ? null : Path.of(one.get("files").asText()).getParent();
-      assertThat(settings).as(one.toString()).isEqualTo(new Settings(false, wanted, !one.has("cache_dir")));
+      assertThat(settings).as(one.toString()).isEqualTo(new Settings(true, wanted, !one.has("cache_dir")));
     }
   }
 
@@ -87,7 +87,7 @@ class DefaultFolderTest {
     try (PlayedNode node = new PlayedNode()) {
       node.responses.put("/v1/watch", reply(200, list("orders", "a") + synced(true, false, "1")));
       try (Discovery discovery = start(node)) {
-        discovery.follow("orders", false).join();
+        discovery.follow("orders").join();
         eventually(() -> assertThat(folder).isDirectoryContaining("glob:**/vip-orders-*.jsonl"));
       }
       node.responses.clear();
@@ -128,7 +128,7 @@ class DefaultFolderTest {
     try (PlayedNode node = new PlayedNode()) {
       node.responses.put("/v1/watch", reply(200, list("orders", "a") + synced(true, false, "1")));
       try (Discovery discovery = start(node)) {
-        discovery.follow("orders", false).join();
+        discovery.follow("orders").join();
         node.awaitRequests("/v1/watch", 2);
       }
     }

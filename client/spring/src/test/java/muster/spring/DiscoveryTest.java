@@ -37,11 +37,14 @@ class DiscoveryTest {
   void start() throws IOException {
     server = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
     server.createContext("/", requests::add);
+    for (String node : List.of("/one", "/two", "/three")) { // PollsTest has the polls
+      server.createContext(node + "/eureka", PlayedNode.reply(401, "")::accept);
+    }
     server.start();
     String root = "http://127.0.0.1:" + server.getAddress().getPort();
     config.getServiceUrl().put("defaultZone", root + "/one/eureka/," + root + "/two/eureka/");
     Nodes nodes = new Nodes(config, null, "shop, café");
-    discovery = new Discovery(config, new Settings(false, null), nodes, events::add, () -> {});
+    discovery = new Discovery(config, new Settings(true, null), nodes, events::add, () -> {});
   }
 
   @AfterEach
@@ -80,7 +83,7 @@ class DiscoveryTest {
   }
 
   private HttpExchange followOrders() throws Exception {
-    discovery.follow("orders", false);
+    discovery.follow("orders");
     return respond(requests.take(), list("orders", "a") + synced(true, false, "first"));
   }
 
@@ -97,7 +100,7 @@ class DiscoveryTest {
   void newNamesOpenTheStreamAgainAtTheSameNode() throws Exception {
     HttpExchange first = followOrders();
     assertThat(filter(first)).isEqualTo("vip=ORDERS");
-    discovery.follow("a&b", false);
+    discovery.follow("a&b");
     HttpExchange second = requests.take();
     assertThat(filter(second)).isEqualTo("vip=A%26B&vip=ORDERS");
     assertThat(node(second)).isEqualTo(node(first));
@@ -177,7 +180,7 @@ class DiscoveryTest {
 
   @Test
   void nodesThatAreCutOffAreUsedOnlyAfterAllOthersHaveFailed() throws Exception {
-    discovery.follow("orders", false);
+    discovery.follow("orders");
     for (String id : List.of("refused", "used")) {
       try (HttpExchange request = requests.take()) {
         assertThat(orders()).isNull();
@@ -199,6 +202,7 @@ class DiscoveryTest {
     refuse(503, 3);
     final HttpExchange waiting = requests.take();
     assertThat(orders()).containsExactly("a");
+    discovery.follow("shop").join();
     Object eureka = Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {EurekaClient.class},
         (proxy, method, arguments) -> null);
     discovery.onApplicationEvent(new HeartbeatEvent(eureka, 1));
@@ -206,12 +210,12 @@ class DiscoveryTest {
     refuse(404, 2);
     assertThat(cursor(requests.take())).isNull();
     assertThat(orders()).isNull();
-    assertThat(discovery.follow("shop", false)).isDone();
+    assertThat(discovery.follow("cart")).isDone();
   }
 
   @Test
   void servicesAreLongPolledAndTheirChangesAnnounced() throws Exception {
-    assertThat(discovery.followServices()).isDone();
+    discovery.followServices();
     assertThat(discovery.services(List.of("old"))).containsExactly("old");
     try (HttpExchange first = requests.take()) {
       first.getResponseHeaders().add("ETag", "W/\"1\"");
@@ -222,7 +226,7 @@ class DiscoveryTest {
           """);
     }
     assertThat(((HeartbeatEvent) events.take()).getValue()).isInstanceOf(Long.class);
-    assertThat(discovery.services(List.of("old", "stays"))).containsExactly("stays", "new");
+    assertThat(discovery.services(List.of("old", "stays"))).containsExactly("new", "stays");
     try (HttpExchange poll = requests.take()) {
       assertThat(poll.getRequestHeaders().getFirst("If-None-Match")).isEqualTo("W/\"1\"");
       poll.sendResponseHeaders(304, -1);
@@ -238,7 +242,7 @@ class DiscoveryTest {
   @Test
   void settingsThatChangeEurekasListTurnTheStreamOff() {
     config.setRegistryRefreshSingleVipAddress("orders");
-    assertThat(discovery.follow("orders", false)).isDone();
+    assertThat(discovery.follow("orders")).isDone();
   }
 
   @Test

@@ -6,10 +6,7 @@ import static muster.spring.PlayedNode.eventually;
 import static muster.spring.PlayedNode.reply;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.netflix.appinfo.InstanceInfo;
-import com.netflix.discovery.EurekaClient;
 import java.io.IOException;
-import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,12 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cloud.client.ServiceInstance;
-import org.springframework.cloud.client.discovery.event.HeartbeatEvent;
 import org.springframework.cloud.netflix.eureka.EurekaServiceInstance;
 
 /** What a program knows after a restart. The tests play a node, and close and make the starter's lists. */
@@ -45,13 +39,12 @@ class DiskCacheTest {
     node.close();
   }
 
-  private void restart(boolean watchOnly) {
+  private void restart() {
     if (discovery != null) {
       discovery.close();
     }
-    node.config.setFetchRegistry(!watchOnly);
     Nodes nodes = new Nodes(node.config, null, null);
-    discovery = new Discovery(node.config, new Settings(watchOnly, folder), nodes, event -> {}, () -> {});
+    discovery = new Discovery(node.config, new Settings(true, folder), nodes, event -> {}, () -> {});
   }
 
   private void killNode() {
@@ -59,13 +52,13 @@ class DiskCacheTest {
     node.otherwise = 503;
   }
 
-  private List<ServiceInstance> lookUp(String vip, List<InstanceInfo> ofEureka) {
-    discovery.follow(vip, false).join();
-    return discovery.bestList(vip, ofEureka.stream().<ServiceInstance>map(EurekaServiceInstance::new).toList());
+  private List<ServiceInstance> lookUp(String vip) {
+    discovery.follow(vip).join();
+    return discovery.bestList(vip, List.of());
   }
 
   private List<String> orders() {
-    return Events.ids(lookUp("orders", List.of()));
+    return Events.ids(lookUp("orders"));
   }
 
   private List<String> services() {
@@ -73,26 +66,25 @@ class DiskCacheTest {
     return discovery.services(List.of());
   }
 
-  private void store(boolean watchOnly, String events) {
+  private void store(String events) {
     node.responses.put("/v1/watch", reply(200, events + SYNCED));
-    restart(watchOnly);
+    restart();
     orders();
     eventually(() -> assertThat(folder).isDirectoryContaining("glob:**/vip-orders-*.jsonl"));
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void listsAndNamesSurviveRestartsWithoutNodes(boolean watchOnly) {
+  @Test
+  void listsAndNamesSurviveRestartsWithoutNodes() {
     node.responses.put("/v1/services", reply(200, "{\"services\": [{\"name\": \"shop\", \"statuses\": {\"UP\": 1}}]}"));
-    store(watchOnly, list("orders", "a", "b"));
+    store(list("orders", "a", "b"));
     services();
     eventually(() -> assertThat(folder).isDirectoryContaining("glob:**/services-*.jsonl"));
     killNode();
     for (int start = 0; start < 2; start++) {
-      restart(watchOnly);
+      restart();
       assertThat(services()).containsExactly("shop");
       assertThat(orders()).containsExactlyInAnyOrder("a", "b");
-      assertThat(lookUp("unknown", List.of())).isEmpty();
+      assertThat(lookUp("unknown")).isEmpty();
     }
     discovery.close();
     assertThat(folder.toFile().listFiles()).hasSize(3)
@@ -102,13 +94,13 @@ class DiskCacheTest {
   @Test
   void lookupsWorkAlthoughTheBalancersCacheThrowsWhileFilesAreRead() {
     node.responses.put("/v1/services", reply(200, "{\"services\": [{\"name\": \"shop\", \"statuses\": {\"UP\": 1}}]}"));
-    store(false, list("orders", "a"));
+    store(list("orders", "a"));
     services();
     eventually(() -> assertThat(folder).isDirectoryContaining("glob:**/services-*.jsonl"));
     discovery.close();
     killNode();
     Nodes nodes = new Nodes(node.config, null, null);
-    discovery = new Discovery(node.config, new Settings(false, folder), nodes, event -> {}, () -> {
+    discovery = new Discovery(node.config, new Settings(true, folder), nodes, event -> {}, () -> {
       if (Thread.currentThread().getName().equals("muster-disk")) {
         throw new IllegalStateException("the cache is broken");
       }
@@ -117,18 +109,32 @@ class DiskCacheTest {
     assertThat(orders()).containsExactly("a");
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void onlyTheFirstLookupWaitsForNodesThatHang(boolean watchOnly) {
-    store(watchOnly, list("orders", "a") + list("shop", "s"));
-    lookUp("shop", List.of());
+  @Test
+  void onlyTheFirstLookupWaitsForNodesThatHang() {
+    store(list("orders", "a") + list("shop", "s"));
+    lookUp("shop");
     eventually(() -> assertThat(folder).isDirectoryContaining("glob:**/vip-shop-*.jsonl"));
     discovery.close();
     List.of("/v1/watch", "/eureka/vips/orders").forEach(path -> node.responses.put(path, request -> {}));
-    restart(watchOnly);
+    restart();
     assertThat(orders()).containsExactly("a");
-    assertThat(discovery.follow("shop", false)).succeedsWithin(Duration.ofMillis(900)); // a wait lasts 1 s or more
-    assertThat(Events.ids(lookUp("shop", List.of()))).containsExactly("s");
+    assertThat(discovery.follow("shop")).succeedsWithin(Duration.ofMillis(900)); // a wait lasts 1 s or more
+    assertThat(Events.ids(lookUp("shop"))).containsExactly("s");
+  }
+
+  @Test
+  void anOldFileServesNoLookupWhileOnlyTheFirstNodeHangs() throws IOException {
+    try (PlayedNode second = new PlayedNode()) {
+      node.config.getServiceUrl().put("far", second.config.getServiceUrl().get("defaultZone"));
+      node.config.getAvailabilityZones().put(node.config.getRegion(), "defaultZone,far");
+      store(list("orders", "gone"));
+      discovery.close();
+      List.of("/v1/watch", "/eureka/vips/orders").forEach(path -> node.responses.put(path, request -> {}));
+      second.responses.put("/v1/whoami", reply(200, "{}"));
+      second.lists("/eureka/vips/orders", Events.infos("orders", "new"));
+      restart();
+      assertThat(orders()).containsExactly("new");
+    }
   }
 
   @Test
@@ -142,10 +148,10 @@ class DiskCacheTest {
         "registered_at": "2026-01-01T00:00:00Z", "updated_at": "2026-01-01T00:00:01Z", \
         "lease": {"interval_s": 10, "duration_s": 30}}\
         """;
-    store(false, Events.change("orders", "a", json));
+    store(Events.change("orders", "a", json));
     killNode();
-    restart(false);
-    assertThat(((EurekaServiceInstance) lookUp("ORDERS", List.of()).get(0)).getInstanceInfo())
+    restart();
+    assertThat(((EurekaServiceInstance) lookUp("ORDERS").get(0)).getInstanceInfo())
         .usingRecursiveComparison().ignoringFieldsMatchingRegexes(".*(Explicit|Relative)Url", ".*Unresolved", "version")
         .isEqualTo(Events.info(json));
   }
@@ -154,86 +160,72 @@ class DiskCacheTest {
   void theOlderFileOfAnotherAddressBringsNoInstanceBack() {
     String gone = Events.change("orders", "gone", Events.instance("orders", "gone", "orders,Shop", "UP"));
     String kept = Events.change("orders", "kept", Events.instance("orders", "kept", "orders,Shop", "UP"));
-    store(true, gone + kept + list("shop", "s"));
-    lookUp("shop", List.of());
+    store(gone + kept + list("shop", "s"));
+    lookUp("shop");
     eventually(() -> assertThat(folder).isDirectoryContaining("glob:**/vip-shop-*.jsonl"));
     discovery.close();
-    store(true, kept);
+    store(kept);
     eventually(() -> assertThat(orders()).containsExactly("kept"));
     node.awaitRequests("/v1/watch", 2);
     discovery.close();
     killNode();
-    restart(true);
-    assertThat(Events.ids(lookUp("shop", List.of()))).contains("kept", "s");
+    restart();
+    assertThat(Events.ids(lookUp("shop"))).contains("kept", "s");
     assertThat(orders()).containsExactly("kept");
   }
 
   @Test
   void emptyClustersTakeNothingAwayButFullOnesDo() {
-    store(true, list("orders", "a"));
+    store(list("orders", "a"));
     node.responses.put("/v1/watch", reply(200, list("orders", "b") + SYNCED, "Muster-Refilling"));
-    restart(true);
+    restart();
     eventually(() -> assertThat(orders()).containsExactlyInAnyOrder("a", "b"));
     node.responses.put("/v1/watch", reply(200, SYNCED));
-    restart(true);
+    restart();
     eventually(() -> assertThat(orders()).isEmpty());
     node.awaitRequests("/v1/watch", 2);
     discovery.close();
     killNode();
-    restart(true);
+    restart();
     assertThat(orders()).isEmpty();
   }
 
   @Test
   void theFirstStreamShowsTheNodeHowFarTheFilesReach() {
-    store(true, list("orders", "a", "b"));
+    store(list("orders", "a", "b"));
     var behind = reply(200, list("orders", "a") + synced(true, true, "2"));
     var unaware = reply(200, list("orders", "a") + synced(true, false, "2"));
     discovery.close();
     node.responses.put("/v1/watch", request ->
         ("1".equals(request.getRequestHeaders().getFirst("Last-Event-ID")) ? behind : unaware).accept(request));
-    restart(true);
+    restart();
     orders();
     node.awaitRequests("/v1/watch", 2);
     assertThat(orders()).containsExactlyInAnyOrder("a", "b");
   }
 
   @Test
-  void whereNoStreamWorksEurekasListReplacesTheFile() {
-    store(false, list("orders", "a"));
+  void whereNoStreamWorksPollsReplaceTheFile() throws IOException {
+    store(list("orders", "a"));
+    discovery.close();
     node.responses.clear();
-    restart(false);
-    assertThat(orders()).containsExactly("a");
-    assertThat(Events.ids(lookUp("orders", Events.infos("orders", "b")))).containsExactly("b");
-    assertThat(orders()).as("the last instance was drained").isEmpty();
-    Object eureka = Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {EurekaClient.class},
-        (proxy, method, arguments) -> Events.infos("orders", "c"));
-    discovery.onApplicationEvent(new HeartbeatEvent(eureka, 1));
-    restart(false);
-    assertThat(orders()).containsExactly("c");
-  }
-
-  @Test
-  void filesServeNoFirstLookupAfterEurekasClientHasFetchedForOneLease() {
-    store(false, list("orders", "a"));
-    node.responses.clear();
-    EurekaClient eureka = (EurekaClient) Proxy.newProxyInstance(getClass().getClassLoader(),
-        new Class<?>[] {EurekaClient.class}, (proxy, method, arguments) -> List.of());
-    restart(false);
-    discovery.eurekaFetched(eureka, 0);
-    discovery.eurekaFetched(eureka, ServiceNames.PRESERVE_NS);
-    assertThat(orders()).containsExactly("a");
-    restart(false);
-    discovery.eurekaFetched(eureka, 0);
-    discovery.eurekaFetched(eureka, ServiceNames.PRESERVE_NS + 1);
-    assertThat(orders()).isEmpty();
+    node.responses.put("/v1/whoami", reply(200, "{}"));
+    node.lists("/eureka/vips/orders", Events.infos("orders", "b"));
+    restart();
+    eventually(() -> assertThat(orders()).containsExactly("b"));
+    eventually(() -> assertThat(folder.toFile().listFiles())
+        .anySatisfy(file -> assertThat(file).content().contains("\"instanceId\":\"b\"")));
+    discovery.close();
+    killNode();
+    restart();
+    assertThat(orders()).containsExactly("b");
   }
 
   @Test
   void foldersThatCannotBeWrittenAreReportedOnceAndUsedWhenTheyCan(CapturedOutput log) throws IOException {
     folder = Files.createFile(folder.resolve("in the way"));
     node.responses.put("/v1/watch", reply(200, list("orders", "a") + SYNCED));
-    restart(false);
+    restart();
     eventually(() -> assertThat(orders()).containsExactly("a"));
     String warning = "Cannot write to the cache folder " + folder;
     eventually(() -> assertThat(log).contains(warning, "set muster.cache-dir to another folder"));

@@ -4,10 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.netflix.discovery.EurekaClient;
 import com.netflix.discovery.shared.Applications;
-import java.io.IOException;
 import java.lang.reflect.Proxy;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,7 +25,6 @@ import org.springframework.cloud.netflix.eureka.EurekaClientConfigBean;
 class HealthIndicatorsTest {
   private final EurekaClient eureka = (EurekaClient) Proxy.newProxyInstance(getClass().getClassLoader(),
       new Class<?>[] {EurekaClient.class}, (proxy, method, given) -> new Applications());
-  private final EurekaClientConfigBean config = new EurekaClientConfigBean();
   private final DiscoveryClientHealthIndicatorProperties properties = new DiscoveryClientHealthIndicatorProperties();
 
   private static List<Thread> pollers() {
@@ -50,13 +46,14 @@ class HealthIndicatorsTest {
 
   @ParameterizedTest
   @CsvSource({"false, true", "false, false", "true, true", "true, false"})
-  void onlyOtherCallersStartThePoller(boolean isReactive, boolean useServicesQuery) throws IOException {
+  void onlyOtherCallersStartThePoller(boolean isReactive, boolean useServicesQuery) {
     properties.setUseServicesQuery(useServicesQuery);
     List<Thread> earlier = pollers();
-    try (ServerSocket node = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
-      config.getServiceUrl().put("defaultZone", "http://127.0.0.1:" + node.getLocalPort() + "/eureka/");
+    try (PlayedNode node = new PlayedNode()) {
+      node.responses.put("/v1/services", PlayedNode.reply(200, "{\"services\": []}"));
+      EurekaClientConfigBean config = node.config;
       Nodes nodes = new Nodes(config, null, null);
-      try (Discovery discovery = new Discovery(config, new Settings(false, null), nodes, event -> {}, () -> {})) {
+      try (Discovery discovery = new Discovery(config, new Settings(true, null), nodes, event -> {}, () -> {})) {
         var blocking = new WatchingDiscoveryClient(eureka, config, discovery);
         var reactive = new WatchingReactiveDiscoveryClient(eureka, config, discovery);
         assertThat((isReactive ? health(reactive) : health(blocking)).getStatus()).isEqualTo(Status.UP);

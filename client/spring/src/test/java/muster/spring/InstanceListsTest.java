@@ -241,15 +241,6 @@ class InstanceListsTest {
   }
 
   @Test
-  void eurekasListEndsOnlyWhatNoStreamHasJudged() throws IOException {
-    restore(false, "orders", "a");
-    restore(false, "shop", "s");
-    apply(COMPLETE, Scope.NONE.with("shop"), Doubt.FROM_DISK_OR_POLL);
-    lists.dropRestored();
-    assertThat(lists.services()).containsExactly("shop");
-  }
-
-  @Test
   void pollsReplaceOnlyTheirAddressesAndDoubtfulOnesPreserve() throws IOException {
     apply(list("orders", "a", "b") + list("shop", "s") + COMPLETE);
     poll(false, 1, "orders", "b", "c");

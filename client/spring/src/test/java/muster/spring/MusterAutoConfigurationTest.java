@@ -9,20 +9,17 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import muster.spring.balancer.Feature;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.cache.Cache;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
-import org.springframework.cloud.client.discovery.event.HeartbeatEvent;
 import org.springframework.cloud.loadbalancer.cache.DefaultLoadBalancerCacheManager;
 import org.springframework.cloud.loadbalancer.cache.LoadBalancerCacheManager;
 import org.springframework.cloud.loadbalancer.cache.LoadBalancerCacheProperties;
@@ -67,7 +64,7 @@ class MusterAutoConfigurationTest {
       Cache cache = context.getBean(LoadBalancerCacheManager.class)
           .getCache(CachingServiceInstanceListSupplier.SERVICE_INSTANCE_CACHE_NAME);
       cache.put("orders", List.of());
-      context.publishEvent(new HeartbeatEvent(eureka, 1));
+      context.getBean(BalancerCaches.class).changed();
       assertThat(cache.get("orders")).isNull();
       cache.put("orders", List.of());
       long endNs = System.nanoTime() + TimeUnit.SECONDS.toNanos(30); // before the entry expires by itself
@@ -87,20 +84,12 @@ class MusterAutoConfigurationTest {
   }
 
   @ParameterizedTest
-  @ValueSource(booleans = {true, false})
-  void watchOnlyTurnsEurekasFetchesOffWhateverTheProgramHasSet(boolean fetches) {
-    runner.withPropertyValues("muster.watch.only=true", "eureka.client.fetch-registry=" + fetches).run(context -> {
-      assertThat(context.getBean(EurekaClientConfig.class).shouldFetchRegistry()).isFalse();
-      assertThat(context.getBean(Discovery.class).watchOnly()).isTrue();
-    });
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"muster.watch.only=false", "muster.watch.enabled=false",
-      "eureka.client.registry-refresh-single-vip-address=orders"})
-  void eurekasClientFetchesWhereTheStarterSuppliesNoLists(String setting) {
-    runner.withPropertyValues("muster.watch.only=true").withPropertyValues(setting)
-        .run(context -> assertThat(context.getBean(EurekaClientConfig.class).shouldFetchRegistry()).isTrue());
+  @ValueSource(strings = {"muster.watch.only=false", "eureka.client.registry-refresh-single-vip-address=orders",
+      "eureka.client.backup-registry-impl=Mine"})
+  void someSettingsLetEurekasClientFetchFromTheStart(String setting) {
+    runner.run(context -> assertThat(context.getBean(Discovery.class).defersFetches()).isTrue());
+    runner.withPropertyValues(setting)
+        .run(context -> assertThat(context.getBean(Discovery.class).defersFetches()).isFalse());
   }
 
   @ParameterizedTest
@@ -109,7 +98,7 @@ class MusterAutoConfigurationTest {
     MapPropertySource own = new MapPropertySource("own", Map.of(Settings.WATCH_ONLY, value));
     runner.withInitializer(context -> context.getEnvironment().getPropertySources().addFirst(own))
         .withPropertyValues("eureka.client.fetch-registry=false")
-        .run(context -> assertThat(context.getBean(Discovery.class).watchOnly()).isTrue());
+        .run(context -> assertThat(context.getBean(Discovery.class).defersFetches()).isTrue());
   }
 
   @Test
@@ -126,17 +115,19 @@ class MusterAutoConfigurationTest {
     String name = StandardEnvironment.SYSTEM_ENVIRONMENT_PROPERTY_SOURCE_NAME;
     environment.getPropertySources()
         .replace(name, new SystemEnvironmentPropertySource(name, Map.of("MUSTER_CACHE_DIR", "lists")));
-    assertThat(Settings.of(environment, List::of)).isEqualTo(new Settings(false, Path.of("lists")));
+    assertThat(Settings.of(environment, List::of)).isEqualTo(new Settings(true, Path.of("lists")));
     environment.getPropertySources().addFirst(new MapPropertySource("own", Map.of("muster.cache-dir", "")));
-    assertThat(Settings.of(environment, List::of)).isEqualTo(new Settings(false, null));
+    assertThat(Settings.of(environment, List::of)).isEqualTo(new Settings(true, null));
   }
 
   @Test
-  @ExtendWith(OutputCaptureExtension.class)
-  void theLogConfirmsTheCacheFolderAndWatchOnly(CapturedOutput log, @TempDir Path folder) {
-    runner.run(context -> assertThat(log).contains("has no cache folder, and muster.watch.only is off"));
-    runner.withPropertyValues("muster.cache-dir=" + folder, "muster.watch.only=true")
-        .run(context -> assertThat(log).contains("the cache folder " + folder + ", and muster.watch.only is on"));
+  void theFeaturesNameTheFolderButNoClientThatTheProgramHasMade(@TempDir Path folder) {
+    runner.withPropertyValues("muster.cache-dir=none").run(context ->
+        assertThat(context.getBeanProvider(Feature.class).stream()).extracting(Feature::text)
+            .containsExactly("lists by stream"));
+    runner.withPropertyValues("muster.cache-dir=" + folder).run(context ->
+        assertThat(context.getBeanProvider(Feature.class).stream()).extracting(Feature::text)
+            .containsExactlyInAnyOrder("lists by stream", "lists on disk in " + folder));
   }
 
   @Test

@@ -47,6 +47,7 @@ final class PlayedNode implements AutoCloseable {
     return request -> {
       try (request) {
         List.of(flags).forEach(flag -> request.getResponseHeaders().add(flag, "true"));
+        request.getResponseHeaders().add("Content-Type", "application/json");
         request.sendResponseHeaders(status, body.isEmpty() ? -1 : 0);
         request.getResponseBody().write(body.getBytes(UTF_8));
       } catch (IOException failure) {

@@ -45,9 +45,9 @@ class ResumeTest {
         reply(200, events, flags).accept(request);
       });
       Nodes nodes = new Nodes(node.config, null, null);
-      Discovery discovery = new Discovery(node.config, new Settings(false, null), nodes, event -> {}, () -> {});
+      Discovery discovery = new Discovery(node.config, new Settings(true, null), nodes, event -> {}, () -> {});
       try {
-        discovery.follow("orders", false);
+        discovery.follow("orders");
         assertThat(requests.take().getFirst("Muster-Resume")).isNull();
         eventually(() -> assertThat(requests).isNotEmpty());
         return requests.take();

@@ -26,6 +26,8 @@ class SettingsWarningsTest {
   @Test
   void knownSettingsAndVariablesGetNone(CapturedOutput log) {
     start("muster.cacheDir=lists", "muster.watch.only=true", "muster.watch.enabled=true", "muster.balancer.zone=a");
+    start("muster.readiness.a=1", "muster.shutdown.b=1", "muster.lists.c=1");
+    start("muster.watch.enabled=false");
     start("muster.watch.enabled=false", "muster.watch.only=false");
     assertThat(log).doesNotContain("no effect", "stays on");
   }

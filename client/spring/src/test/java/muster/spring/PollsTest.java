@@ -19,11 +19,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.cloud.client.discovery.event.HeartbeatEvent;
 
-/** What the starter polls when it supplies all lists, and what it keeps. The tests play a server without streams. */
+/** What the starter polls, and what it keeps. The tests play a server without streams. */
 @Timeout(120)
-class WatchOnlyTest {
+class PollsTest {
   private static final String ORDERS = "/eureka/vips/orders";
 
   private final PlayedNode node = new PlayedNode();
@@ -32,7 +34,6 @@ class WatchOnlyTest {
 
   @BeforeEach
   void start() {
-    node.config.setFetchRegistry(false);
     node.config.setRegistryFetchIntervalSeconds(1);
     Nodes nodes = new Nodes(node.config, null, null);
     discovery = new Discovery(node.config, new Settings(true, null), nodes, events::add, () -> {});
@@ -45,7 +46,7 @@ class WatchOnlyTest {
   }
 
   private List<String> lookUp(String vip) {
-    discovery.follow(vip, false).join();
+    discovery.follow(vip).join();
     return Events.ids(discovery.bestList(vip, List.of()));
   }
 
@@ -57,7 +58,7 @@ class WatchOnlyTest {
   void heartbeatsGoOnAndNothingIsSentUntilTheProgramAsks() throws InterruptedException {
     Object first = ((HeartbeatEvent) events.take()).getValue();
     assertThat(((HeartbeatEvent) events.take()).getValue()).isNotEqualTo(first);
-    assertThat(discovery.servicesAtHand(List.of())).isEmpty();
+    assertThat(discovery.services(List.of())).isEmpty();
     assertThat(node.paths).isEmpty();
   }
 
@@ -69,7 +70,7 @@ class WatchOnlyTest {
         info(instance("orders", "down", "orders", "DOWN")))) + "}"));
     assertThat(lookUp("orders")).containsExactlyInAnyOrder("n", "a");
     assertThat(polls()).containsExactly(ORDERS, "/eureka/apps/ORDERS");
-    assertThat(discovery.servicesAtHand(List.of())).containsExactly("new", "orders");
+    assertThat(discovery.services(List.of())).containsExactly("new", "orders");
     assertThat(discovery.applications().size()).isEqualTo(2);
   }
 
@@ -78,7 +79,7 @@ class WatchOnlyTest {
     node.lists("/eureka/apps/", List.of(info(instance("orders", "a", "../a", "UP")), infos("shop", "s").get(0)));
     assertThat(lookUp("../a")).containsExactly("a");
     assertThat(polls()).containsExactly("/eureka/apps/");
-    assertThat(discovery.servicesAtHand(List.of())).containsExactly("orders");
+    assertThat(discovery.services(List.of())).containsExactly("orders");
   }
 
   @Test
@@ -93,6 +94,18 @@ class WatchOnlyTest {
     }
     node.lists(ORDERS, infos("orders", "new"));
     eventually(() -> assertThat(lookUp("orders")).containsExactlyInAnyOrder("a", "b", "new"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"401, true", "403, true", "302, true", "429, false", "500, false", "503, false"})
+  void eurekasListIsNeededOnlyWhileNodesObjectToThePolls(int status, boolean isNeeded) throws IOException {
+    node.otherwise = status;
+    assertThat(lookUp("orders")).isEmpty();
+    assertThat(discovery.needsEurekasList()).isEqualTo(isNeeded);
+    node.otherwise = 404;
+    node.lists(ORDERS, infos("orders", "a"));
+    eventually(() -> assertThat(lookUp("orders")).containsExactly("a"));
+    eventually(() -> assertThat(discovery.needsEurekasList()).isFalse());
   }
 
   @Test
@@ -129,7 +142,7 @@ class WatchOnlyTest {
   void pollsKeepTheSpellingsThatTheStreamHasShown() throws IOException {
     String event = Events.change("new", "n", instance("new", "n", "OrDers", "UP"));
     node.responses.put("/v1/watch", reply(200, event + synced(true, false, "1")));
-    eventually(() -> assertThat(discovery.follow("orders", false)).isDone()
+    eventually(() -> assertThat(discovery.follow("orders")).isDone()
         .satisfies(done -> assertThat(discovery.instances("orders")).isPresent()));
     node.responses.remove("/v1/watch");
     node.lists("/eureka/vips/OrDers", List.of(info(instance("new", "n", "OrDers", "UP"))));
