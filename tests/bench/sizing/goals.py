@@ -1,4 +1,4 @@
-"""Compares a Spring fleet with muster.watch.only to one that fetches all changes, and judges it by its goals."""
+"""Compares a Spring fleet with the starter to one that fetches all changes, and judges it by its goals."""
 from cluster_report import number
 from phase import BETWEEN_NODES, CPU, FAILED, FROM_CLIENTS, MEGA, TO_EUREKA, TO_WATCHERS
 

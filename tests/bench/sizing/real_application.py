@@ -90,7 +90,7 @@ def measure(options, work):
             return node.metrics().get("muster_registrations_total", 0)
 
         caller = stack.enter_context(Caller(
-            work, "4", [f"https://fleet:{token}@{real.address}/eureka/"], "muster.watch.only=true",
+            work, "4", [f"https://fleet:{token}@{real.address}/eureka/"],
             "spring.application.name=service-real", *trust_settings(credentials.authority.file, work)))
         until(180, registrations, "the real application's registration")
         play(["instances"], f"127.0.0.1:{node.port}", Shard=1, Shards=2)

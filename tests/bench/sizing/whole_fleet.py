@@ -240,7 +240,7 @@ def read_arguments():
                        help="small instances on 600 connections without TLS, and 15,000 watchers (250000 and 500000)")
     shape.add_argument("--spring", action="store_true", help="each instance is a Spring program (5000 and 15000)")
     parser.add_argument("--watch-only", action="store_true",
-                        help="with --spring: each program has the starter with muster.watch.only=true")
+                        help="with --spring: each program has the starter, and fetches nothing")
     parser.add_argument("--goals", action="store_true",
                         help="with --watch-only: also runs the largest size without it, and compares the two")
     parser.add_argument("--churn", type=float, default=USUAL_CHURN, help="the %% replaced each second (%(default)s)")

@@ -11,14 +11,14 @@ import (
 const (
 	// The pause between an application's first calls to two services. Each of them opens the stream again.
 	lookupPause = 200 * time.Millisecond
-	// How long the starter lets a first call wait for its list, with muster.watch.only.
+	// How long the starter lets a first call wait for its list.
 	lookupWaitMax = 10 * time.Second
 	javaHeaders   = "Connection: keep-alive\r\nUser-Agent: Apache-HttpClient/5.5 (Java/17.0.15)\r\n"
 )
 
 var errNewName = errors.New("the application has looked up another service")
 
-// startLookups plays the stream of each application with muster.watch.only. Unlike other watchers, it ends when its
+// startLookups plays the stream of each application with the starter. Unlike other watchers, it ends when its
 // application is replaced. It returns the check of the lists.
 func startLookups(followed *Fleet) func() map[string]int {
 	fleet := &Fleet{places: make([]Place, plan.Instances)}

@@ -28,7 +28,7 @@ type Plan struct {
 	Watchers              int
 	ReplacementsPerSecond float64
 	Spring                bool  // each instance is a Spring program; see spring.go
-	WatchOnly             bool  // the Spring programs have muster.watch.only, and fetch nothing; see lookups.go
+	WatchOnly             bool  // the Spring programs have the starter, and fetch nothing; see lookups.go
 	CalledServices        []int // with WatchOnly: what each of them calls, in place of a random choice
 	Large                 bool  // no TLS, small instances that are not probed, and replacements in all services at once
 	EurekaClients         int
