@@ -10,11 +10,11 @@ import java.util.stream.Stream;
  */
 final class Callers {
   private static final String EUREKA = "org.springframework.cloud.netflix.eureka.";
-  private static final List<String> HEALTH_INDICATORS =
-      List.of("org.springframework.cloud.client.discovery.health.", EUREKA + "EurekaHealthIndicator");
-  /** They call {@code getApplications()} to make Spring create the client, and drop the result. */
-  private static final List<String> CREATORS = List.of(EUREKA + "serviceregistry.EurekaServiceRegistry",
-      EUREKA + "EurekaDiscoveryClientConfiguration", RegistrationScope.class.getName());
+  private static final String HEALTH_PACKAGE = "org.springframework.cloud.client.discovery.health.";
+  /** All but the first call {@code getApplications()} only to make Spring create the client. */
+  private static final List<String> ROUTINES = List.of(EUREKA + "EurekaHealthIndicator",
+      EUREKA + "serviceregistry.EurekaServiceRegistry", EUREKA + "EurekaDiscoveryClientConfiguration",
+      RegistrationScope.class.getName());
   /** The frames between a caller and this class, with those of a scoped proxy. */
   private static final List<String> BETWEEN = List.of(Callers.class.getName(), OnDemandClient.class.getName(),
       "java.", "jdk.", "org.springframework.aop.", "org.springframework.util.", "org.springframework.cloud.context.");
@@ -23,14 +23,15 @@ final class Callers {
 
   private Callers() {}
 
+  /** For the discovery clients. */
   static boolean isHealthCheck() {
-    return STACK.walk(frames -> classes(frames).anyMatch(name -> isAmong(name, HEALTH_INDICATORS)));
+    return STACK.walk(frames -> classes(frames).anyMatch(name -> name.startsWith(HEALTH_PACKAGE)));
   }
 
-  /** Only the nearest caller counts, since a registration also runs the program's listeners. */
-  static boolean onlyCreatesTheClient() {
+  /** For Eureka's client. Only the nearest caller counts, since a registration also runs the program's listeners. */
+  static boolean isRoutine() {
     return STACK.walk(frames -> classes(frames).filter(name -> !isAmong(name, BETWEEN)).findFirst())
-        .filter(name -> isAmong(name, CREATORS)).isPresent();
+        .filter(name -> isAmong(name, ROUTINES)).isPresent();
   }
 
   private static Stream<String> classes(Stream<StackWalker.StackFrame> frames) {

@@ -59,8 +59,7 @@ final class OnDemandClient extends CloudEurekaClient {
     if (discovery == null) { // Netflix's constructor counts the instances
       return super.getApplications();
     }
-    boolean isRoutine = fetcher == null && (Callers.isHealthCheck() || Callers.onlyCreatesTheClient());
-    return isRoutine ? discovery.applications() : fetcher().getApplications();
+    return fetcher == null && Callers.isRoutine() ? discovery.applications() : fetcher().getApplications();
   }
 
   @Override
@@ -95,7 +94,7 @@ final class OnDemandClient extends CloudEurekaClient {
 
   @Override
   public InstanceStatus getInstanceRemoteStatus() {
-    return fetcher == null && Callers.isHealthCheck() ? status.get() : fetcher().getInstanceRemoteStatus();
+    return fetcher == null && Callers.isRoutine() ? status.get() : fetcher().getInstanceRemoteStatus();
   }
 
   /** The health indicator trusts the remote status only while this is short. */
