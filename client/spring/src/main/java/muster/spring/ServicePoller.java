@@ -35,6 +35,8 @@ final class ServicePoller extends Follower {
   private String tagOfContent;
   private boolean pollWasQuiet;
   private long readNs;
+  /** Whether the last request has succeeded, at a node that was refilling. */
+  private boolean wasRefilling;
 
   /** The thread calls {@code changed} when the names have changed. */
   ServicePoller(Nodes nodes, boolean onlyUp, ServiceNames names, DiskCache disk, Runnable changed) {
@@ -66,6 +68,8 @@ final class ServicePoller extends Follower {
 
   @Override
   void read(Node node) throws IOException, InterruptedException {
+    final boolean hasNamesOfThisRefill = wasRefilling;
+    wasRefilling = false;
     boolean asksForContent = isMoving() || (onlyUp && pollWasQuiet && isContentDue());
     String etag = asksForContent ? tagOfContent : tagOfNames;
     HttpGet request = node.get(asksForContent ? "/v1/services" : "/v1/services?wait_ms=" + ALIVE_MS);
@@ -82,7 +86,10 @@ final class ServicePoller extends Follower {
       tagOfNames = asksForContent ? tagOfNames : tag;
     }
     response.close();
-    final boolean announce = names.accept(listed, mayLackInstances(response), System.nanoTime()) || !covers;
+    wasRefilling = response.containsHeader("Muster-Refilling");
+    // A name that this node has listed since it lost its data, and now lacks, is gone.
+    boolean doubtful = response.containsHeader("Muster-Isolated") || (wasRefilling && !hasNamesOfThisRefill);
+    final boolean announce = names.accept(listed, doubtful, System.nanoTime()) || !covers;
     covers = true;
     failing = false;
     confirm(node);
