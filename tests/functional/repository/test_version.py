@@ -23,6 +23,7 @@ COPIES = (
     ("client/spring/pom.xml", r"^  <version>"),
     ("client/spring/balancer/pom.xml", r"^    <version>"),  # of its parent
     ("client/spring/starter/pom.xml", r"^    <version>"),
+    ("docs/clients/spring.md", r"^  <version>"),
     ("deploy/helm/Chart.yaml", r"^version: "),
     ("deploy/helm/Chart.yaml", r"^appVersion: "),
     ("proto/v1/openapi.json", r'^  "version": "'),
