@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongSupplier;
@@ -26,6 +27,7 @@ final class Balancer {
   private final BiConsumer<InstanceKey, Duration> onEjection;
   private final Policies policies;
   private final Ejections ejections;
+  private final AtomicLong lastPickAt = new AtomicLong();
   private Map<InstanceKey, InstanceState> targets = Map.of();
   private List<InstanceState> sorted = List.of();
   /** Changes with the list, the weights and the ejections. */
@@ -74,12 +76,17 @@ final class Balancer {
   /** Null if none of the selection is listed. `tried` is the instance that a retry follows, and otherwise null. */
   synchronized InstanceKey pick(Selection among, Choice choice, InstanceKey tried) {
     long now = clock.getAsLong();
+    lastPickAt.setOpaque(now);
     if (now >= nextWeighing) {
       weigh(now);
     }
     among.refresh(sorted, version, zone, now);
     Evidence known = new Evidence(service, now);
     return among.usable().isEmpty() ? null : policies.pick(among, choice, tried, known).key();
+  }
+
+  long lastPickAt() {
+    return lastPickAt.getOpaque();
   }
 
   /** Null if the instance is not listed. */

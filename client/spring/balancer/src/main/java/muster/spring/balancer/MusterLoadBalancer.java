@@ -73,8 +73,13 @@ final class MusterLoadBalancer
         LOG.warn("No servers available for service: " + service);
         return new EmptyResponse();
       }
-      readWholeListIfDue(lists);
+      if (nextListing == 0) {
+        readWholeList(lists);
+      }
       ServiceInstance instance = pick(list, request);
+      if (balancer.lastPickAt() >= nextListing) { // reading the clock again would cost as much as Spring's whole pick
+        readWholeList(lists);
+      }
       if (lists instanceof SelectedInstanceCallback callback) {
         callback.selectedServiceInstance(instance);
       }
@@ -159,12 +164,8 @@ final class MusterLoadBalancer
   }
 
   /** Without a request, a supplier applies no hint, sticky session or retry. */
-  private void readWholeListIfDue(ServiceInstanceListSupplier lists) {
-    long now = clock.getAsLong();
-    if (now < nextListing) {
-      return;
-    }
-    nextListing = now + LISTING_PAUSE_NANOS;
+  private void readWholeList(ServiceInstanceListSupplier lists) {
+    nextListing = clock.getAsLong() + LISTING_PAUSE_NANOS;
     roster.forgetUnlisted();
     if (isListing.compareAndSet(false, true)) {
       Mono.defer(() -> lists.get().next()).doFinally(signal -> isListing.set(false))
