@@ -26,7 +26,7 @@ from spring_caller import BLOCKING, Caller, Instance
 CALL_PERIOD_S = 0.05
 GOOD_CALLS = 40  # with round robin over two instances, so many good calls in a row show that the dead one is gone
 ROUND_MAX_S = 600
-NO_STARTER = "muster.watch.enabled=false"
+NO_STARTER = tuple(f"muster.{feature}.enabled=false" for feature in ("watch", "balancer", "readiness", "shutdown"))
 # The read cache is Eureka's default. Self-preservation would never evict one of three instances.
 JAVA_OPTIONS = ("--eureka.server.use-read-only-response-cache=true", "--eureka.server.enable-self-preservation=false")
 
@@ -39,11 +39,11 @@ class Setup(NamedTuple):
 
 
 SETUPS = {
-    "starter": Setup(False, (), 10, 2),
-    "two-settings": Setup(False, (NO_STARTER, "eureka.client.registry-fetch-interval-seconds=1",
+    "starter": Setup(False, ("muster.balancer.enabled=false",), 10, 2),  # it would hide how old the list is
+    "two-settings": Setup(False, (*NO_STARTER, "eureka.client.registry-fetch-interval-seconds=1",
                                   "spring.cloud.loadbalancer.cache.enabled=false"), 10, 2),
-    "musterd": Setup(False, (NO_STARTER,), 5, 35),
-    "eureka": Setup(True, (NO_STARTER,), 3, 35),
+    "musterd": Setup(False, NO_STARTER, 5, 35),
+    "eureka": Setup(True, NO_STARTER, 3, 35),
 }
 
 

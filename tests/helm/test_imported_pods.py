@@ -52,7 +52,7 @@ def start_caller(cleanups):
     return cleanups.enter_context(Caller(
         Path.cwd(), "4", [f"https://admin:{token}@{address}/eureka/"], *BLOCKING,
         *trust_settings("muster-secrets/tls.crt", Path.cwd()), "eureka.client.register-with-eureka=false",
-        "spring.cloud.loadbalancer.retry.enabled=false"))
+        "spring.cloud.loadbalancer.retry.enabled=false", "muster.balancer.retries=false"))
 
 
 def roll_out(deployments):

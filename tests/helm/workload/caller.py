@@ -52,7 +52,7 @@ class Spring:
              f"-Djavax.net.ssl.trustStore={store}", "-Djavax.net.ssl.trustStorePassword=changeit", "-jar", jar,
              f"--logging.file.name={folder}/spring.log", "--server.address=0.0.0.0", "--server.port=8080",
              "--eureka.instance.instance-id=spring", f"--eureka.instance.hostname={address}",
-             f"--eureka.instance.ip-address={address}",
+             f"--eureka.instance.ip-address={address}", "--muster.balancer.retries=false",
              f"--eureka.client.service-url.defaultZone={SERVICE.replace('://', f'://caller:{TOKEN}@')}/eureka/"],
             stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
