@@ -190,7 +190,7 @@ REAL_PROGRAMS = [
     interop("spring-lists", (*SPRING_BALANCER, "tests/interop/spring_lists/", "tests/interop/newest/"),
             reads=("client/spring/", "client/testdata/", "tests/interop/nacos/pom.xml")),
     interop("spring-lifecycle", ("client/spring/", "tests/interop/spring_lifecycle/", "tests/interop/newest/"),
-            reads=("client/testdata/", "tests/interop/nacos/pom.xml")),
+            reads=("client/testdata/", "tests/interop/nacos/pom.xml", "tests/interop/spring_balancer/")),
     interop("dns", (*CORE, "proto/dns/", "server/api/dns/", "server/net/dns/", "server/parts/dns/",
                     "tests/interop/dns/", "docs/guides/finding-by-dns.md", "docs/reference/dns.md")),
     *(interop(f"nacos{name}", NACOS) for name in ("", "-frameworks", "-go-frameworks")),

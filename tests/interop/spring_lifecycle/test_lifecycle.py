@@ -8,7 +8,7 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
-sys.path += [str(ROOT / "tests" / name) for name in ("support", "functional")]
+sys.path += [str(ROOT / "tests" / name) for name in ("support", "functional", "interop/spring_balancer")]
 
 import musterd
 from cluster import Cluster
