@@ -182,7 +182,7 @@ REAL_PROGRAMS = [
             reads=(*EUREKA, "client/testdata/", "docs/clients/*.md")),
     # They count calls that time out, and a caller that has just started needs a whole core to avoid that.
     *(interop(f"{prefix}spring-balancer", (*SPRING_BALANCER, *more), pace=Pace.ALONE,
-              reads=("client/spring/", "client/testdata/", "tests/interop/nacos/pom.xml", "docs/clients/spring.md"))
+              reads=("client/spring/", "client/testdata/", "tests/interop/nacos/pom.xml"))
       for prefix, more in (("", ()), ("newest-", ("tests/interop/newest/",)))),
     interop("spring-calls", ("client/spring/", "tests/bench/spring_calls/"), pace=Pace.ALONE,
             reads=(*EUREKA, "client/testdata/", "tests/interop/nacos/pom.xml", "tests/cluster/world.py",

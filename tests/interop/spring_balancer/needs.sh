@@ -20,6 +20,7 @@ run_spring_balancer() {
   need_spring_kinds spring_balancer/caller "$@"
   isolated_test "$here/spring_balancer/test_balancer.py" "${@:3}"
   isolated_test "$here/spring_balancer/test_attempts.py"
+  isolated_test "$here/spring_balancer/test_aot.py"
 }
 
 # test_spring_kinds TEST PROJECT KIND...: with the oldest and the newest Spring. The oldest also gets the kind nacos,

@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import muster.spring.CacheFolder.Name;
+import muster.spring.lists.DefaultFolder;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.cloud.client.ServiceInstance;
@@ -243,7 +244,7 @@ final class DiskCache implements AutoCloseable {
     }
     if (failure != null && failures == 0) {
       folder.warn("Cannot write to the cache folder " + folder + ", so lists are kept in memory only: " + failure
-          + ". Make the folder writable, free some space, or set " + Settings.CACHE_DIR + " to another folder");
+          + ". Make the folder writable, free some space, or set " + DefaultFolder.SETTING + " to another folder");
     }
     failures = failure == null ? 0 : failures + 1;
   }

@@ -7,6 +7,7 @@ import com.netflix.discovery.EurekaClientConfig;
 import java.nio.file.Path;
 import java.util.Optional;
 import muster.spring.balancer.Feature;
+import muster.spring.balancer.IfOn;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -42,7 +43,8 @@ import org.springframework.core.type.AnnotatedTypeMetadata;
     before = {EurekaDiscoveryClientConfiguration.class, EurekaReactiveDiscoveryClientConfiguration.class})
 @ConditionalOnDiscoveryEnabled
 @ConditionalOnProperty(name = "eureka.client.enabled", matchIfMissing = true)
-@Conditional({MusterAutoConfiguration.IsEnabled.class, MusterAutoConfiguration.WantsLists.class})
+@IfOn(Settings.ENABLED)
+@Conditional(MusterAutoConfiguration.WantsLists.class)
 @PropertySource(name = MusterAutoConfiguration.DEFAULTS, value = "classpath:muster/spring/timeouts.properties")
 public class MusterAutoConfiguration {
   static final String DEFAULTS = "muster's defaults";
@@ -87,13 +89,6 @@ public class MusterAutoConfiguration {
   Feature musterDiskFeature(Discovery discovery, Environment environment) {
     Path folder = Settings.of(environment, discovery.nodes()::roots).cacheDir();
     return discovery.applies() && folder != null ? new Feature("lists on disk in " + folder.toAbsolutePath()) : null;
-  }
-
-  static class IsEnabled implements Condition {
-    @Override
-    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-      return Settings.isEnabled(context.getEnvironment());
-    }
   }
 
   static class AsksForWatchOnly implements Condition {

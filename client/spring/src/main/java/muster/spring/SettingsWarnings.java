@@ -3,11 +3,11 @@ package muster.spring;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import muster.spring.lists.DefaultFolder;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.context.properties.bind.BindException;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
@@ -16,16 +16,16 @@ import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
-/** Warns of settings that have no effect, also while the starter is off. It never stops the program's start. */
+/** Warns of unknown settings, also while the starter is off. It never stops the program's start. */
 @AutoConfiguration
 @Lazy(false)
 class SettingsWarnings implements InitializingBean {
   private static final Log LOG = LogFactory.getLog(SettingsWarnings.class);
-  private static final List<String> KNOWN = List.of(Settings.CACHE_DIR, Settings.ENABLED, Settings.WATCH_ONLY);
+  private static final List<String> KNOWN =
+      List.of(DefaultFolder.SETTING, "muster.lists.enabled", Settings.ENABLED, Settings.WATCH_ONLY);
   private static final ConfigurationPropertyName MUSTER = ConfigurationPropertyName.of("muster");
   /** Other classes check the settings below these. */
-  private static final List<String> GROUPS =
-      List.of("muster.balancer", "muster.lists", "muster.readiness", "muster.shutdown");
+  private static final List<String> GROUPS = List.of("muster.balancer", "muster.readiness", "muster.shutdown");
 
   private final Environment environment;
 
@@ -38,30 +38,6 @@ class SettingsWarnings implements InitializingBean {
     for (String name : unknownNames()) {
       LOG.warn("The setting " + name + " is unknown, and has no effect. The starter has " + String.join(", ", KNOWN)
           + ", and those below " + String.join(", ", GROUPS));
-    }
-    if (!isBoolean(Settings.ENABLED)) {
-      LOG.warn(Settings.ENABLED + " is neither true nor false, so the starter stays on");
-    }
-    if (!Settings.isEnabled(environment)) {
-      if (environment.containsProperty(Settings.CACHE_DIR)) {
-        warnOfDisabled(Settings.CACHE_DIR);
-      }
-      if (!isBoolean(Settings.WATCH_ONLY) || Settings.asksForWatchOnly(environment)) {
-        warnOfDisabled(Settings.WATCH_ONLY);
-      }
-    }
-  }
-
-  private static void warnOfDisabled(String name) {
-    LOG.warn(name + " has no effect, because " + Settings.ENABLED + "=false turns the starter off");
-  }
-
-  private boolean isBoolean(String name) {
-    try {
-      Settings.isOn(environment, name, false);
-      return true;
-    } catch (BindException noBoolean) {
-      return false;
     }
   }
 

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import muster.spring.CacheFolder.Name;
+import muster.spring.lists.DefaultFolder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -64,7 +65,7 @@ class DefaultFolderTest {
       List.of("HOME", "XDG_CACHE_HOME").stream().filter(one::has)
           .forEach(name -> environment.setProperty(name, one.get(name).asText()));
       if (one.has("cache_dir")) {
-        environment.setProperty(Settings.CACHE_DIR, one.get("cache_dir").asText());
+        environment.setProperty(DefaultFolder.SETTING, one.get("cache_dir").asText());
       }
       List<String> nodes = new ArrayList<>();
       one.required("nodes").forEach(node -> nodes.add(node.asText()));

@@ -102,11 +102,11 @@ class MusterAutoConfigurationTest {
   }
 
   @Test
-  void theStarterIsOffWithAnyFalseButNotWithTypos() {
+  void theStarterIsOffWithAnyFalseAndTyposStopTheStart() {
     runner.withPropertyValues("muster.watch.enabled=off")
         .run(context -> assertThat(context).doesNotHaveBean(Discovery.class));
     runner.withPropertyValues("muster.watch.enabled=ture")
-        .run(context -> assertThat(context).hasSingleBean(Discovery.class));
+        .run(context -> assertThat(context).getFailure().hasStackTraceContaining("'muster.watch.enabled'"));
   }
 
   @Test

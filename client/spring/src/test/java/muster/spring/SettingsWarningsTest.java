@@ -26,22 +26,16 @@ class SettingsWarningsTest {
   @Test
   void knownSettingsAndVariablesGetNone(CapturedOutput log) {
     start("muster.cacheDir=lists", "muster.watch.only=true", "muster.watch.enabled=true", "muster.balancer.zone=a");
-    start("muster.readiness.a=1", "muster.shutdown.b=1", "muster.lists.c=1");
+    start("muster.readiness.a=1", "muster.shutdown.b=1", "muster.lists.enabled=false");
     start("muster.watch.enabled=false");
     start("muster.watch.enabled=false", "muster.watch.only=false");
-    assertThat(log).doesNotContain("no effect", "stays on");
+    assertThat(log).doesNotContain("no effect");
   }
 
   @Test
   void typosAreNamed(CapturedOutput log) {
-    start("muster.cache.dir=lists", "muster.watch.onyl=true", "muster.watch-only=true", "muster.watch.enabled=flase");
+    start("muster.cache.dir=lists", "muster.watch.onyl=true", "muster.watch-only=true", "muster.lists.enable=no");
     assertThat(log).contains("muster.cache.dir is unknown", "muster.watch.onyl is unknown",
-        "muster.watch-only is unknown", "muster.watch.enabled is neither true nor false");
-  }
-
-  @Test
-  void settingsOfDisabledStartersAreNamed(CapturedOutput log) {
-    start("muster.watch.enabled=false", "muster.cache-dir=lists", "muster.watch.only=true");
-    assertThat(log).contains("muster.cache-dir has no effect, because", "muster.watch.only has no effect, because");
+        "muster.watch-only is unknown", "muster.lists.enable is unknown");
   }
 }

@@ -5,32 +5,19 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.cloud.loadbalancer.annotation.LoadBalancerClients;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Condition;
-import org.springframework.context.annotation.ConditionContext;
-import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
-import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /** Gives muster's balancer to each service that would get Spring's default, and an adapter to each HTTP client. */
 @AutoConfiguration
-@Conditional(BalancerAutoConfiguration.IsEnabled.class)
+@IfOn("muster.balancer.enabled")
 @ConditionalOnClass(name = "org.springframework.cloud.loadbalancer.support.LoadBalancerClientFactory")
 @ConditionalOnProperty(name = "spring.cloud.loadbalancer.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(BalancerProperties.class)
 @LoadBalancerClients(defaultConfiguration = DefaultReplacer.class)
 public class BalancerAutoConfiguration {
-  /** Spring's own condition would take a misspelt `true` for false, in silence. */
-  static class IsEnabled implements Condition {
-    @Override
-    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-      return Binder.get(context.getEnvironment()).bind("muster.balancer.enabled", Boolean.class).orElse(true);
-    }
-  }
-
   @Bean
   static Adapters musterAdapters() {
     return new Adapters();

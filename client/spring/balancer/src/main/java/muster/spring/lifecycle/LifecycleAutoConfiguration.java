@@ -5,6 +5,7 @@ import jakarta.servlet.ServletRequestListener;
 import jakarta.servlet.http.HttpServletRequest;
 import java.time.Duration;
 import muster.spring.balancer.Feature;
+import muster.spring.balancer.IfOn;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.AutoConfigureOrder;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
@@ -14,7 +15,6 @@ import org.springframework.boot.autoconfigure.condition.SearchStrategy;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.PropertySource;
 import org.springframework.core.Ordered;
@@ -53,13 +53,13 @@ public class LifecycleAutoConfiguration {
   }
 
   @Bean
-  @Conditional(Settings.ReadinessIsOn.class)
+  @IfOn(Settings.READINESS_SWITCH)
   Feature musterReadinessFeature() {
     return new Feature("calls only while ready");
   }
 
   @Bean
-  @Conditional(Settings.ShutdownIsOn.class)
+  @IfOn(Settings.SHUTDOWN_SWITCH)
   Feature musterShutdownFeature() {
     return new Feature("drain at shutdown");
   }
@@ -67,13 +67,13 @@ public class LifecycleAutoConfiguration {
   /** Nacos's own pause at shutdown would add 10 s to the drain. */
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(name = "com.alibaba.cloud.nacos.NacosDiscoveryProperties")
-  @Conditional(Settings.ShutdownIsOn.class)
+  @IfOn(Settings.SHUTDOWN_SWITCH)
   @PropertySource("classpath:muster/spring/lifecycle/nacos.properties")
   static class WithNacos {}
 
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.SERVLET)
-  @Conditional(Settings.ShutdownIsOn.class)
+  @IfOn(Settings.SHUTDOWN_SWITCH)
   static class WithServlets {
     @Bean
     ServletRequestListener musterServletCallers(Callers callers) {
@@ -91,7 +91,7 @@ public class LifecycleAutoConfiguration {
 
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
-  @Conditional(Settings.ShutdownIsOn.class)
+  @IfOn(Settings.SHUTDOWN_SWITCH)
   static class WithWebFlux {
     @Bean
     @Order(Ordered.HIGHEST_PRECEDENCE)

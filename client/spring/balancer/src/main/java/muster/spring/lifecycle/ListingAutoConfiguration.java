@@ -6,6 +6,7 @@ import com.alibaba.cloud.nacos.registry.NacosAutoServiceRegistration;
 import com.alibaba.cloud.nacos.registry.NacosServiceRegistry;
 import com.netflix.discovery.EurekaClient;
 import com.netflix.discovery.shared.transport.jersey.TransportClientFactories;
+import muster.spring.balancer.IfOn;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -20,7 +21,6 @@ import org.springframework.cloud.consul.serviceregistry.ConsulAutoServiceRegistr
 import org.springframework.cloud.consul.serviceregistry.ConsulServiceRegistry;
 import org.springframework.cloud.netflix.eureka.serviceregistry.EurekaAutoServiceRegistration;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.Ordered;
@@ -31,7 +31,7 @@ import org.springframework.core.Ordered;
  */
 @AutoConfiguration
 @AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE)
-@Conditional(Settings.EitherIsOn.class)
+@IfOn({Settings.READINESS_SWITCH, Settings.SHUTDOWN_SWITCH})
 public class ListingAutoConfiguration {
   @Configuration(proxyBeanMethods = false)
   @ConditionalOnClass(EurekaAutoServiceRegistration.class)

@@ -3,17 +3,15 @@ package muster.spring.lifecycle;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import org.springframework.boot.context.properties.ConfigurationProperties;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import org.springframework.boot.convert.DurationUnit;
-import org.springframework.context.annotation.Condition;
-import org.springframework.context.annotation.ConditionContext;
-import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /** The settings, which LIFECYCLE.md describes. A bad value or an unknown name stops the application's start. */
 final class Settings {
   private static final String READINESS = "muster.readiness";
   private static final String SHUTDOWN = "muster.shutdown";
+  static final String READINESS_SWITCH = READINESS + ".enabled";
+  static final String SHUTDOWN_SWITCH = SHUTDOWN + ".enabled";
 
   @ConfigurationProperties(prefix = READINESS, ignoreUnknownFields = false)
   record OfReadiness(@DefaultValue("true") boolean enabled,
@@ -33,33 +31,7 @@ final class Settings {
     }
   }
 
-  static class ReadinessIsOn implements Condition {
-    @Override
-    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-      return isOn(context, READINESS);
-    }
-  }
-
-  static class ShutdownIsOn implements Condition {
-    @Override
-    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-      return isOn(context, SHUTDOWN);
-    }
-  }
-
-  static class EitherIsOn implements Condition {
-    @Override
-    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-      return isOn(context, READINESS) || isOn(context, SHUTDOWN);
-    }
-  }
-
   private Settings() {}
-
-  /** Spring's own condition would take a misspelt `true` for false, in silence. */
-  private static boolean isOn(ConditionContext context, String prefix) {
-    return Binder.get(context.getEnvironment()).bind(prefix + ".enabled", Boolean.class).orElse(true);
-  }
 
   private static void check(String name, Duration value) {
     if (value != null && (value.isNegative() || value.compareTo(Duration.ofDays(365)) > 0)) {

@@ -17,10 +17,19 @@ import org.springframework.core.env.PropertyResolver;
  * starter.
  */
 public final class DefaultFolder {
+  /** Spring also finds it in the environment variable MUSTER_CACHE_DIR. */
+  public static final String SETTING = "muster.cache-dir";
   private static final Pattern LOOPBACK = Pattern.compile("(?i)https?://"
       + "(([^/]*\\.)?localhost\\.?|127(\\.[0-9]+)+|0\\.0\\.0\\.0|\\[([0:]+1?|::ffff:127\\..*)])(:[0-9]+)?(/.*)?");
 
   private DefaultFolder() {}
+
+  /** The folder that the program has set, or else the default. Empty if lists stay in memory. */
+  public static Optional<Path> orGiven(PropertyResolver settings, Supplier<List<String>> nodes) {
+    String given = settings.getProperty(SETTING);
+    return given == null ? of(settings, nodes)
+        : Optional.of(given).filter(name -> !name.isBlank() && !name.equals("none")).map(Path::of);
+  }
 
   /** Empty if a program with these nodes gets no folder by default. */
   public static Optional<Path> of(PropertyResolver variables, Supplier<List<String>> nodes) {

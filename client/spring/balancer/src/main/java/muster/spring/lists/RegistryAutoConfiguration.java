@@ -1,31 +1,19 @@
 package muster.spring.lists;
 
+import muster.spring.balancer.IfOn;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Condition;
-import org.springframework.context.annotation.ConditionContext;
-import org.springframework.context.annotation.Conditional;
-import org.springframework.core.type.AnnotatedTypeMetadata;
 
 /** Finds the {@link Registry} of an application without the starter. If it has both clients, that is Consul. */
 @AutoConfiguration(afterName = {"org.springframework.cloud.consul.discovery.ConsulDiscoveryClientConfiguration",
     "com.alibaba.cloud.nacos.discovery.NacosDiscoveryClientConfiguration"})
 @ConditionalOnMissingClass("muster.spring.MusterAutoConfiguration")
-@Conditional(RegistryAutoConfiguration.IsEnabled.class)
+@IfOn("muster.lists.enabled")
 public class RegistryAutoConfiguration {
-  /** Spring's own condition would take a misspelt `true` for false, in silence. */
-  static class IsEnabled implements Condition {
-    @Override
-    public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-      return Binder.get(context.getEnvironment()).bind("muster.lists.enabled", Boolean.class).orElse(true);
-    }
-  }
-
   @Bean
   @ConditionalOnBean(type = ConsulRegistry.CLIENT)
   Registry musterConsulRegistry(BeanFactory beans) {

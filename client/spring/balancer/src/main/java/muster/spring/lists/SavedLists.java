@@ -42,13 +42,8 @@ final class SavedLists {
   SavedLists(PropertyResolver settings, Registry registry, Executor disk) {
     this.registry = registry;
     this.disk = disk;
-    String given = settings.getProperty("muster.cache-dir");
-    isDefault = given == null;
-    if (isDefault) {
-      folder = DefaultFolder.of(settings, registry::nodes).orElse(null);
-    } else {
-      folder = given.isBlank() || given.equals("none") ? null : Path.of(given);
-    }
+    isDefault = !settings.containsProperty(DefaultFolder.SETTING);
+    folder = DefaultFolder.orGiven(settings, registry::nodes).orElse(null);
   }
 
   boolean isOn() {
