@@ -17,8 +17,8 @@ namespace muster::cli::history {
 inline constexpr std::chrono::minutes episode_pause{5};
 /// The same for the failures of one instance, and for the outages of one service.
 inline constexpr std::chrono::hours flap_pause{1};
-/// Spring reports DOWN just before it deregisters.
-inline constexpr std::chrono::seconds shutdown_max{60};
+/// Spring reports DOWN while it drains, before it deregisters.
+inline constexpr std::chrono::seconds shutdown_max{120};
 
 template <class Item>
 using Burst = std::span<const Item* const>;

@@ -11,7 +11,8 @@ namespace muster::app {
 namespace {
 
 /// Spring reports DOWN, and other programs close their port, at most this long before they deregister.
-constexpr core::WallMs shutdown_ms_max = 60'000;
+/// The starter drains for 65 s if callers lack it, and Spring's own shutdown can take 30 s more.
+constexpr core::WallMs shutdown_ms_max = 120'000;
 constexpr core::WallMs sweep_period_ms = 60'000;
 
 /// A deregistration has a reason only if the instance has failed, as when the program under `muster register` has.

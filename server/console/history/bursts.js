@@ -29,7 +29,7 @@ export const PAUSE_MS = 300_000;
 /** The same for the failures of one instance, and for the outages of one service. */
 export const FLAP_PAUSE_MS = 3_600_000;
 /** Spring reports DOWN just before it deregisters. */
-export const SHUTDOWN_MAX_MS = 60_000;
+export const SHUTDOWN_MAX_MS = 120_000;
 
 /** @template T @param {T[]} list */
 export const lastOf = (list) => list[list.length - 1];
