@@ -44,7 +44,8 @@ class Ports(PodsTest):
         self.muster.change("PUT", "web", USUAL_ID, "/drain", {})
         sync = self.link().start()
         self.expect_output(sync, "keeps the port web")
-        self.expect_output(sync, "in sync after 0 writes to muster")
+        self.expect_output(sync, "in sync after 1 writes to muster")  # for the longer lease
+        self.shows(lambda one: one["lease"]["duration_s"], 900)
         self.shows(lambda one: (one["id"], one["status"], one["port"], one["metadata"].get("kubernetes-port")),
                    (USUAL_ID, OUT, 8080, None))
 
