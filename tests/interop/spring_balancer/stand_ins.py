@@ -42,6 +42,11 @@ class Connection(asyncio.Protocol):
             self.transport.close()
         elif self.instance.fault == "die":
             self.instance.stop_listening()
+        elif self.instance.fault == "503, then die":
+            self.respond(503)
+            LOOP.call_later(0.2, self.instance.stop_listening)
+        elif self.instance.fault == "fall silent":
+            self.instance.drop_packets()
         elif self.instance.fault == "no HTTP":
             self.transport.write(b"SSH-2.0-OpenSSH_9.2 Debian\r\n\r\n")
             self.transport.close()
@@ -79,17 +84,23 @@ class Instance:
         self.server = in_loop(LOOP.create_server(lambda: Connection(self), "127.0.0.1", self.port, reuse_port=True))
 
     def set_fault(self, fault):
-        """A key of RESPONSES, "hang", "no HTTP", or "drop" for each connection that has a request. These last:
-        "refuse", "die", which refuses once it has a request, and "silent", with which all packets to it vanish."""
+        """A key of RESPONSES, "hang", "no HTTP", or "drop" for each connection that has a request. The others last:
+        "refuse"; "silent", with which all packets to it vanish; "accept none", which first ends its connections.
+        "die", "503, then die" and "fall silent" begin once it has a request."""
         in_loop(self._set_fault(fault))
 
     async def _set_fault(self, fault):
         self.fault, self.calls = fault, 0
         if fault == "refuse":
             self.stop_listening()
-        elif fault == "silent":
-            for one in (*self.server.sockets, *(each.get_extra_info("socket") for each in self.connections)):
-                one.setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, struct.pack("HP", 1, ctypes.addressof(DROP_ALL)))
+        elif fault in ("silent", "accept none"):
+            self.drop_packets()
+            for transport in list(self.connections) if fault == "accept none" else ():
+                transport.abort()
+
+    def drop_packets(self):
+        for one in (*self.server.sockets, *(each.get_extra_info("socket") for each in self.connections)):
+            one.setsockopt(socket.SOL_SOCKET, SO_ATTACH_FILTER, struct.pack("HP", 1, ctypes.addressof(DROP_ALL)))
 
     def stop_listening(self):
         self.server.close()

@@ -68,17 +68,29 @@ class EachClient:
             if (client, header) != UNCHECKED:
                 self.assertEqual(len(set(bad.posts + good.posts)), 6)
             self.assertEqual(set(bad.posts) & set(good.posts), set())
-        self.play(scene, self.clients, POSTS, ("drop", "die", "redirect"))
+        self.play(scene, self.clients, POSTS, ("drop", "die", "redirect", "503, then die"))
 
     def test_no_call_waits_for_a_dead_host(self):
-        def scene(client, size, header):
-            name, _ = self.spoilt_service(client, "silent", size)
+        def scene(client, size, header, fault="silent"):
+            name, instances = self.spoilt_service(client, fault, size)
             began = time.monotonic()
             failed = failures(self.caller.call(client, name, 4, header, "N"))
             self.assertLess(time.monotonic() - began, WAIT_MAX_S)
             if size == 1 or header == "X-Get":
                 self.assertEqual(len(failed), 4 if size == 1 else 0, failed)
+            if fault != "silent":
+                self.assertTrue(instances[0].posts)
+                self.assertEqual(set(instances[0].posts) & set(instances[1].posts), set())
         self.play(scene, self.clients, (1, 2), ("X-Get", "X-Post"), at_a_time=20)
+        self.play(scene, self.clients, (2,), POSTS, ("fall silent",), at_a_time=20)
+
+    def test_a_post_that_waits_for_its_connection_goes_to_another_instance(self):
+        def scene(client):
+            name, (bad, good) = self.spoilt_service(client, "accept none")
+            self.assertEqual(self.caller.call(client, name, 4, "X-Post", "N"), [good.name] * 4)
+            self.assertEqual(bad.posts, [])
+        # WebClient's connector for the JDK does not tell whether it has begun to send.
+        self.play(scene, set(self.clients) - {"WebClient-JDK"}, at_a_time=20)
 
     def test_a_long_call_goes_on(self):
         def scene(client):
@@ -101,6 +113,12 @@ class Servlet(EachClient, Scenes):
 
 class Reactive(EachClient, Scenes):
     kind, clients, checking = "reactive", ("WebClient", "WebClient-JDK", "WebFlux-gateway"), "WebClient-checking"
+
+    def test_a_post_whose_request_a_filter_makes_anew_is_sent_once(self):
+        name, (bad, good) = self.spoilt_service("WebClient-anew", "drop")
+        self.caller.call("WebClient-anew", name, CALLS, "X-Empty-Post", "N")
+        self.assertTrue(bad.posts)
+        self.assertEqual(set(bad.posts) & set(good.posts), set())
 
     def test_web_sockets_leave_an_instance_that_refuses_them(self):
         name, (bad, good) = self.spoilt_service("WebSocket", "refuse")

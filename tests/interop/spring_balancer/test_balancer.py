@@ -28,7 +28,7 @@ SCENES_AT_A_TIME = 4
 # of them with ten instances, and 2,000 with two.
 BOUNDS = {"500": {10: 8, 2: 40}, "hang": {10: 12, 2: 40}, "refuse": {10: 8, 2: 40}, "slow": {10: 100, 2: 500}}
 SIZES = (10, 2)
-SCENES_MAX = 120  # for one caller; its gateway has a route for each
+SCENES_MAX = 150  # for one caller; its gateway has a route for each
 # Spring's own retry is on as soon as an application has spring-retry, as the servlet caller does.
 DEFAULTS = ("spring.cloud.loadbalancer.retry.enabled=false",)
 NO_RETRY = (*DEFAULTS, *TIME_LIMITS)

@@ -72,6 +72,11 @@ public class MusterAutoConfiguration {
   }
 
   @Bean
+  static ClosedLast musterClosedLast() {
+    return new ClosedLast();
+  }
+
+  @Bean(destroyMethod = "")
   Discovery musterDiscovery(EurekaClientConfig config, ObjectProvider<AbstractDiscoveryClientOptionalArgs<?>> tls,
       ObjectProvider<EurekaInstanceConfig> instance, ApplicationEventPublisher publisher, BalancerCaches caches,
       Environment environment) {

@@ -7,6 +7,8 @@ import org.apache.hc.client5.http.config.ConnectionConfig;
 import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManager;
 import org.apache.hc.core5.concurrent.Cancellable;
 import org.apache.hc.core5.function.Resolver;
+import org.apache.hc.core5.http.protocol.HttpContext;
+import org.apache.hc.core5.http.protocol.HttpCoreContext;
 import org.apache.hc.core5.util.TimeValue;
 import org.apache.hc.core5.util.Timeout;
 
@@ -29,9 +31,10 @@ final class ApacheClients {
 
   private ApacheClients() {}
 
-  /** `request` is null if it is out of reach. */
+  /** `request` and `context` are null if they are out of reach. */
   @SuppressWarnings("unchecked")
-  static <T> T send(Object client, Object request, Attempt attempt, BlockingSender<T> sender) throws IOException {
+  static <T> T send(Object client, Object request, Object context, Attempt attempt, BlockingSender<T> sender)
+      throws IOException {
     if (Fields.read(client, "connManager") instanceof PoolingHttpClientConnectionManager pool) {
       Object own = Fields.read(pool, "connectionConfigResolver");
       if (!(own instanceof PoolSettings)) {
@@ -46,6 +49,10 @@ final class ApacheClients {
       return sender.send(attempt);
     } finally {
       CURRENT.remove();
+      // The client sends some requests again by itself, so its last error does not tell whether one was sent.
+      if (context instanceof HttpContext exchange && HttpCoreContext.cast(exchange).getEndpointDetails() != null) {
+        attempt.setStage(Attempt.Stage.WRITING);
+      }
     }
   }
 

@@ -25,6 +25,7 @@ final class Attempt {
   /** Null if the instance has just left the list. */
   private final Call call;
   private Stage stage = Stage.UNKNOWN;
+  private boolean hasBegunWriting;
   private boolean hasStream;
   private Runnable breakOff;
   private boolean isAborted;
@@ -51,6 +52,11 @@ final class Attempt {
       throw silence(null);
     }
     stage = Stage.WRITING;
+    hasBegunWriting = true;
+  }
+
+  synchronized boolean hasBegunWriting() {
+    return hasBegunWriting;
   }
 
   /** The body can be read only once. */
@@ -62,13 +68,13 @@ final class Attempt {
     return hasStream && stage != Stage.UNSENT;
   }
 
-  /** The action runs on the watchdog's thread, and never after the attempt has ended. It must not block. */
+  /** The action runs on the watchdog's thread, maybe repeatedly, but never after the end. It must not block. */
   synchronized void onAbort(Runnable breakOff) {
     this.breakOff = breakOff;
   }
 
   synchronized void abort() {
-    if (!hasEnded && !isAborted && breakOff != null) {
+    if (!hasEnded && breakOff != null) {
       isAborted = true;
       breakOff.run();
     }

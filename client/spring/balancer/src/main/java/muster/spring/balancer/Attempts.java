@@ -32,6 +32,7 @@ final class Attempts {
   private final List<InstanceKey> tried = new CopyOnWriteArrayList<>();
   private final AtomicBoolean isClaimed = new AtomicBoolean();
   private volatile int broken;
+  private volatile boolean isPinned;
   private volatile boolean hasFailed;
   private volatile BooleanSupplier hasOwnRetries = () -> false;
 
@@ -48,6 +49,12 @@ final class Attempts {
   /** True only once, and only for the chosen host. Filters can send a request again, or elsewhere. */
   boolean claim(URI uri) {
     return lastInstance().isHostOf(uri) && isClaimed.compareAndSet(false, true);
+  }
+
+  /** Keeps the request at its first instance if it was made for that one. */
+  Attempts pinnedIf(boolean isPinned) {
+    this.isPinned = isPinned;
+    return this;
   }
 
   /** Whether the last attempt has counted against its instance. */
@@ -148,7 +155,7 @@ final class Attempts {
 
   /** Such an attempt has reached nobody, so it moves even if the application has retries of its own. */
   private boolean mayMoveUnsent() {
-    return service.settings.retries() && tried.size() < UNSENT_MAX;
+    return service.settings.retries() && !isPinned && tried.size() < UNSENT_MAX;
   }
 
   private boolean mayRepeat(Attempt attempt) {

@@ -89,8 +89,8 @@ final class BalancedRequest extends AbstractClientHttpRequest implements Streami
       }
     }
     if (inner.getClass().getSimpleName().equals("HttpComponentsClientHttpRequest")) {
-      return ApacheClients.send(Fields.read(inner, "httpClient"), Fields.read(inner, "httpRequest"), attempt,
-          same -> execute(request, attempt));
+      return ApacheClients.send(Fields.read(inner, "httpClient"), Fields.read(inner, "httpRequest"),
+          Fields.read(inner, "httpContext"), attempt, same -> execute(request, attempt));
     }
     return Interruptions.send(attempt, same -> execute(request, attempt));
   }

@@ -49,7 +49,8 @@ public class BalancerAutoConfiguration {
   }
 
   @Configuration(proxyBeanMethods = false)
-  @ConditionalOnClass(name = "org.springframework.cloud.gateway.filter.GlobalFilter")
+  @ConditionalOnClass(name = {
+      "org.springframework.cloud.gateway.filter.GlobalFilter", "reactor.netty.http.client.HttpClient"})
   static class WithGateway {
     @Bean
     FluxGatewayCalls musterGatewayCalls() {

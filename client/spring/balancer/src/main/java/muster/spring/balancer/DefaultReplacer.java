@@ -22,12 +22,15 @@ import org.springframework.util.ClassUtils;
 /**
  * Replaces Spring's default balancer in the context of one service, once all configurations are read. A bean with a
  * condition would not do: default configurations are read in no fixed order, so it could displace another balancer.
+ * It is public for the code that Spring's AOT processing generates.
  */
-final class DefaultReplacer implements BeanFactoryPostProcessor {
+public final class DefaultReplacer implements BeanFactoryPostProcessor {
   private static final String DEFAULT_BEAN = "reactorServiceInstanceLoadBalancer";
   private static final boolean HAS_MICROMETER =
       ClassUtils.isPresent("io.micrometer.core.instrument.MeterRegistry", DefaultReplacer.class.getClassLoader());
   private static final Log LOG = LogFactory.getLog(DefaultReplacer.class);
+
+  DefaultReplacer() {}
 
   @Override
   public void postProcessBeanFactory(ConfigurableListableBeanFactory beans) {

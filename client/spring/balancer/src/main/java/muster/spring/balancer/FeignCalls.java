@@ -23,9 +23,11 @@ final class FeignCalls implements Client {
   private static final Set<String> DEFAULT_CLIENTS = Set.of("feign.Client$Default", "feign.DefaultClient");
 
   private final Client own;
+  private final boolean pins;
 
-  private FeignCalls(Client own) {
+  private FeignCalls(Client own, boolean pins) {
     this.own = own;
+    this.pins = pins;
   }
 
   /** A copy of one of Spring's two balancing clients, with this adapter. */
@@ -37,9 +39,10 @@ final class FeignCalls implements Client {
       return springs;
     }
     var transformers = (List<LoadBalancerFeignRequestTransformer>) Fields.read(springs, "transformers");
+    Client adapter = new FeignCalls(own, Transformers.areOwnIn(springs));
     return springs instanceof FeignBlockingLoadBalancerClient
-        ? new FeignBlockingLoadBalancerClient(new FeignCalls(own), balancer, factory, transformers)
-        : new RetryableFeignBlockingLoadBalancerClient(new FeignCalls(own), balancer,
+        ? new FeignBlockingLoadBalancerClient(adapter, balancer, factory, transformers)
+        : new RetryableFeignBlockingLoadBalancerClient(adapter, balancer,
             (LoadBalancedRetryFactory) Fields.read(springs, "loadBalancedRetryFactory"), factory, transformers);
   }
 
@@ -51,7 +54,7 @@ final class FeignCalls implements Client {
     if (attempts == null) {
       return own.execute(request, options);
     }
-    return attempts.sendBlocking(uri, hasRetryer, attempt -> {
+    return attempts.pinnedIf(pins).sendBlocking(uri, hasRetryer, attempt -> {
       Response response = send(attempt, options, attempt.uri == uri ? request : Request.create(request.httpMethod(),
           attempt.uri.toString(), request.headers(), request.body(), request.charset(), request.requestTemplate()));
       attempt.responded(response.status());
@@ -70,7 +73,7 @@ final class FeignCalls implements Client {
     }
     Attempts.BlockingSender<Response> sender = same -> own.execute(request, options);
     return Interruptions.send(attempt, own.getClass().getName().equals("feign.hc5.ApacheHttp5Client")
-        ? same -> ApacheClients.send(Fields.read(own, "client"), null, attempt, sender) : sender);
+        ? same -> ApacheClients.send(Fields.read(own, "client"), null, null, attempt, sender) : sender);
   }
 
   private Client defaultClient(UrlConnections urls) {

@@ -1,5 +1,6 @@
 package muster.spring.balancer;
 
+import static org.springframework.cloud.gateway.support.ServerWebExchangeUtils.CLIENT_RESPONSE_ATTR;
 import static org.springframework.cloud.gateway.support.ServerWebExchangeUtils.GATEWAY_ALREADY_ROUTED_ATTR;
 import static org.springframework.cloud.gateway.support.ServerWebExchangeUtils.GATEWAY_REQUEST_URL_ATTR;
 import static org.springframework.cloud.gateway.support.ServerWebExchangeUtils.GATEWAY_ROUTE_ATTR;
@@ -7,7 +8,9 @@ import static org.springframework.cloud.gateway.support.ServerWebExchangeUtils.G
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
+import java.util.Optional;
 import muster.spring.balancer.Attempt.Stage;
+import org.springframework.cloud.gateway.config.HttpClientCustomizer;
 import org.springframework.cloud.gateway.filter.GatewayFilter;
 import org.springframework.cloud.gateway.filter.GatewayFilterChain;
 import org.springframework.cloud.gateway.filter.GlobalFilter;
@@ -21,14 +24,16 @@ import org.springframework.core.io.buffer.DataBuffer;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpMethod;
 import org.springframework.http.HttpStatusCode;
-import org.springframework.http.server.reactive.ServerHttpRequest;
 import org.springframework.http.server.reactive.ServerHttpRequestDecorator;
 import org.springframework.web.server.ServerWebExchange;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.netty.http.client.HttpClient;
+import reactor.netty.http.client.HttpClientRequest;
+import reactor.netty.http.client.HttpClientResponse;
 
 /** The adapter for the WebFlux gateway. It runs right after Spring's balancer, and so below the filters of routes. */
-final class FluxGatewayCalls implements GlobalFilter, Ordered {
+final class FluxGatewayCalls implements GlobalFilter, Ordered, HttpClientCustomizer {
   @Override
   public int getOrder() {
     return ReactiveLoadBalancerClientFilter.LOAD_BALANCER_CLIENT_FILTER_ORDER + 1;
@@ -49,36 +54,60 @@ final class FluxGatewayCalls implements GlobalFilter, Ordered {
         exchange.getAttributes().put(GATEWAY_REQUEST_URL_ATTR, attempt.uri);
         exchange.getAttributes().remove(GATEWAY_ALREADY_ROUTED_ATTR);
       }
-      return chain.filter(exchange.mutate().request(followed(exchange.getRequest(), attempt)).build())
-          .doOnSuccess(done -> {
-            HttpStatusCode status = exchange.getResponse().getStatusCode();
-            if (status != null) {
-              attempt.responded(status.value());
-            }
-          });
+      return send(attempt, exchange, chain);
     });
   }
 
-  /** The gateway asks for the body once it is connected, and before it writes anything. */
-  private static ServerHttpRequest followed(ServerHttpRequest request, Attempt attempt) {
-    HttpHeaders headers = request.getHeaders();
-    if (headers.getContentLength() > 0 || headers.getFirst(HttpHeaders.TRANSFER_ENCODING) != null) {
-      attempt.setStream();
-    }
-    attempt.setStage(Stage.UNSENT);
-    return new ServerHttpRequestDecorator(request) {
-      @Override
-      public Flux<DataBuffer> getBody() {
-        try {
-          attempt.beginWriting();
-        } catch (IOException aborted) {
-          throw new UncheckedIOException(aborted);
-        }
-        // An error of the body is that of the gateway's client.
-        return super.getBody().doOnComplete(() -> attempt.setStage(Stage.SENT))
-            .doOnError(error -> attempt.end(Outcome.CALLER_ERROR, Call.NO_STATUS));
+  /** Lets the gateway's client tell how far each request has come. */
+  @Override
+  public HttpClient customize(HttpClient client) {
+    return client.doOnRequest((request, connection) -> attemptOf(request).ifPresent(attempt -> {
+      try {
+        attempt.beginWriting();
+      } catch (IOException aborted) {
+        throw new UncheckedIOException(aborted);
+      }
+    })).doAfterRequest((request, connection) -> attemptOf(request).ifPresent(one -> one.setStage(Stage.SENT)));
+  }
+
+  private static Optional<Attempt> attemptOf(HttpClientRequest request) {
+    return request.currentContextView().getOrEmpty(Attempt.class);
+  }
+
+  private static Mono<Void> send(Attempt attempt, ServerWebExchange exchange, GatewayFilterChain chain) {
+    WriteHooks hooks = attempt.attempts.service.hooks;
+    attempt.setStage(hooks.firstStage());
+    Object earlier = exchange.getAttribute(CLIENT_RESPONSE_ATTR);
+    // A later filter may turn the response into an error.
+    Runnable report = () -> {
+      if (exchange.getAttributes().get(CLIENT_RESPONSE_ATTR) instanceof HttpClientResponse real && real != earlier) {
+        hooks.learnFrom(attempt);
+        attempt.responded(real.status().code());
       }
     };
+    return chain.filter(withBodyFollowed(exchange, attempt)).doOnTerminate(report).doOnSuccess(done -> {
+      HttpStatusCode status = exchange.getResponse().getStatusCode();
+      if (status != null && attempt.end(Outcome.ofStatus(status.value()), status.value())) {
+        hooks.learnFrom(attempt); // another filter than Spring's has sent the request
+      }
+    }).contextWrite(context -> context.put(Attempt.class, attempt));
+  }
+
+  /** A later filter may read the body before any connection is made. No other attempt could send it then. */
+  private static ServerWebExchange withBodyFollowed(ServerWebExchange exchange, Attempt attempt) {
+    HttpHeaders headers = exchange.getRequest().getHeaders();
+    if (headers.getContentLength() <= 0 && headers.getFirst(HttpHeaders.TRANSFER_ENCODING) == null) {
+      return exchange;
+    }
+    attempt.setStream();
+    return exchange.mutate().request(new ServerHttpRequestDecorator(exchange.getRequest()) {
+      @Override
+      public Flux<DataBuffer> getBody() {
+        attempt.setStage(Stage.WRITING);
+        // An error of the body is that of the gateway's client.
+        return super.getBody().doOnError(error -> attempt.end(Outcome.CALLER_ERROR, Call.NO_STATUS));
+      }
+    }).build();
   }
 
   private static boolean hasRetryFilter(ServerWebExchange exchange) {

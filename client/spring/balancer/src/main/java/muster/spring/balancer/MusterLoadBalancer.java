@@ -40,6 +40,7 @@ final class MusterLoadBalancer
   final Balancer balancer;
   final Watchdog watchdog;
   final RetryBudget budget = new RetryBudget();
+  final WriteHooks hooks = new WriteHooks();
   private final String service;
   private final String keyHeader;
   private final SingletonSupplier<ServiceInstanceListSupplier> supplier;

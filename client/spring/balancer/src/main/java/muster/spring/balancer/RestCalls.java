@@ -25,10 +25,12 @@ import org.springframework.http.client.support.HttpRequestWrapper;
  */
 final class RestCalls extends LoadBalancerRequestFactory {
   private final LoadBalancerRequestFactory springs;
+  private final boolean pins;
 
   private RestCalls(LoadBalancerRequestFactory springs) {
     super(null);
     this.springs = springs;
+    this.pins = Transformers.areOwnIn(springs);
   }
 
   static Object around(Object springs) {
@@ -50,7 +52,7 @@ final class RestCalls extends LoadBalancerRequestFactory {
 
   /** Null if the service has another balancer, or the application has wrapped Spring's classes in its own. */
   @SuppressWarnings("unchecked")
-  private static ClientHttpRequestFactory restOfChain(HttpRequest chain, URI chosen) {
+  private ClientHttpRequestFactory restOfChain(HttpRequest chain, URI chosen) {
     if (!(Fields.read(chain, "interceptors") instanceof List<?> all)
         || !(Fields.read(chain, "requestFactory") instanceof ClientHttpRequestFactory own)) {
       return null;
@@ -65,7 +67,7 @@ final class RestCalls extends LoadBalancerRequestFactory {
     }
     // An interceptor may send a request again, or to another host. Only the first to the chosen one is balanced.
     ClientHttpRequestFactory end = (uri, method) -> attempts.claim(uri)
-        ? new BalancedRequest(own, attempts, uri, method) : own.createRequest(uri, method);
+        ? new BalancedRequest(own, attempts.pinnedIf(pins), uri, method) : own.createRequest(uri, method);
     // Since Spring 7, a client can have its responses buffered.
     boolean buffers = Fields.read(chain, "bufferingPredicate") instanceof BiPredicate<?, ?> wanted
         && ((BiPredicate<URI, HttpMethod>) wanted).test(chosen, chain.getMethod());

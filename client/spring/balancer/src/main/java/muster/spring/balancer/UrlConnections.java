@@ -28,8 +28,16 @@ final class UrlConnections {
     if (connection.getConnectTimeout() == 0) {
       connection.setConnectTimeout(attempt.attempts.service.settings.connectMillis());
     }
-    attempt.onAbort(connection::disconnect);
+    attempt.onAbort(this::disconnect);
     return connection;
+  }
+
+  /** Afterwards, the connection looks as if it had never been made. One that is still being made ends by its limit. */
+  private void disconnect() {
+    if (hasConnected()) {
+      attempt.setStage(Stage.WRITING);
+      connection.disconnect();
+    }
   }
 
   /**

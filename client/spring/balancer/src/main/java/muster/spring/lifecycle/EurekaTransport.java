@@ -49,8 +49,11 @@ final class EurekaTransport implements TransportClientFactory {
     InstanceInfo shown;
     synchronized (own) {
       // The nodes order registrations by this time. A dirty instance is also sent again at the client's next turn.
-      long later = own.getLastDirtyTimestamp() + 1;
-      own.setLastDirtyTimestamp(Math.max(later, own.setIsDirtyWithTime()));
+      // With a new time and the same status, the history would tell of a new process.
+      if (gate.stage() != Stage.HANDING_OVER) {
+        long later = own.getLastDirtyTimestamp() + 1;
+        own.setLastDirtyTimestamp(Math.max(later, own.setIsDirtyWithTime()));
+      }
       shown = shown(own);
     }
     nodes.send(node -> node.register(shown));

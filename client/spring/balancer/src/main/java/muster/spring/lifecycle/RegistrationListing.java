@@ -14,6 +14,8 @@ abstract class RegistrationListing<R extends Registration> implements Listing, R
   /** Null unless Spring wants the instance registered. */
   private volatile R wanted;
   private boolean isRegistered;
+  /** A deregistration has failed. The client may have ended its heartbeats all the same. */
+  private boolean isInDoubt;
   private boolean isHeldBack;
 
   RegistrationListing(Gate gate, ServiceRegistry<R> registry) {
@@ -46,10 +48,10 @@ abstract class RegistrationListing<R extends Registration> implements Listing, R
   @Override
   public synchronized boolean publish() {
     Stage stage = gate.stage();
-    if (wanted == null || (isRegistered ? stage == Stage.SERVING : !stage.isListed())) {
+    if (wanted == null || !isInDoubt && (isRegistered ? stage == Stage.SERVING : !stage.isListed())) {
       return true;
     }
-    if (isRegistered && stage != Stage.LEFT && staysAside()) {
+    if (isRegistered && !isInDoubt && stage != Stage.LEFT && staysAside()) {
       return false; // It gets no calls anyway, and a new registration would put it back in service.
     }
     if (stage == Stage.HANDING_OVER) {
@@ -58,8 +60,10 @@ abstract class RegistrationListing<R extends Registration> implements Listing, R
     if (stage.isListed()) {
       registry.register(wanted);
     } else {
+      isInDoubt = true;
       registry.deregister(wanted);
     }
+    isInDoubt = false;
     isRegistered = stage.isListed();
     return true;
   }
@@ -94,8 +98,8 @@ abstract class RegistrationListing<R extends Registration> implements Listing, R
   private boolean staysAside() {
     try {
       return isSetAside(wanted);
-    } catch (RuntimeException unknown) {
-      return false; // Before version 5, Consul's client asks without its token.
+    } catch (RuntimeException | NoClassDefFoundError unknown) {
+      return false; // Consul's client needs Actuator for this, and before version 5 asks without its token.
     }
   }
 

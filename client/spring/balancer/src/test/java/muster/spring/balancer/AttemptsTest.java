@@ -17,10 +17,13 @@ import org.junit.jupiter.api.Test;
 import org.springframework.cloud.client.DefaultServiceInstance;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.loadbalancer.DefaultRequest;
+import org.springframework.cloud.client.loadbalancer.LoadBalancerRequestFactory;
+import org.springframework.cloud.client.loadbalancer.LoadBalancerRequestTransformer;
 import org.springframework.cloud.client.loadbalancer.Request;
 import org.springframework.cloud.client.loadbalancer.RequestData;
 import org.springframework.cloud.client.loadbalancer.RequestDataContext;
 import org.springframework.cloud.client.loadbalancer.Response;
+import org.springframework.cloud.loadbalancer.core.LoadBalancerServiceInstanceCookieTransformer;
 import org.springframework.cloud.loadbalancer.support.ServiceInstanceListSuppliers;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpMethod;
@@ -37,6 +40,7 @@ class AttemptsTest {
 
   private boolean hasOwnRetries;
   private boolean hasStream;
+  private boolean isPinned;
 
   private static MusterLoadBalancer service(int size, String... settings) {
     ServiceInstance[] instances = IntStream.range(0, size)
@@ -52,7 +56,7 @@ class AttemptsTest {
     Response<ServiceInstance> chosen = service.choose(request).block();
     service.onStartRequest(request, chosen);
     URI uri = chosen.getServer().getUri().resolve("/it?q=a%20b");
-    Attempts attempts = Handover.take(uri);
+    Attempts attempts = Handover.take(uri).pinnedIf(isPinned);
     List<URI> tried = new ArrayList<>();
     Attempts.BlockingSender<String> sender = attempt -> {
       tried.add(attempt.uri);
@@ -109,6 +113,15 @@ class AttemptsTest {
     hasOwnRetries = true;
     assertThat(tries(9, HttpMethod.GET, Stage.SENT, BROKEN)).isEqualTo(1);
     assertThat(tries(9, HttpMethod.POST, Stage.UNSENT, REFUSED)).isEqualTo(9);
+  }
+
+  @Test
+  void requestThatWasMadeForItsInstanceStays() {
+    LoadBalancerRequestTransformer own = (request, instance) -> request;
+    LoadBalancerRequestTransformer springs = new LoadBalancerServiceInstanceCookieTransformer(null);
+    assertThat(Transformers.areOwnIn(new LoadBalancerRequestFactory(null, List.of(springs)))).isFalse();
+    isPinned = Transformers.areOwnIn(new LoadBalancerRequestFactory(null, List.of(springs, own)));
+    assertThat(tries(9, HttpMethod.GET, Stage.UNSENT, REFUSED)).isEqualTo(1);
   }
 
   @Test

@@ -8,7 +8,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 
 /** Configurations of single services. Inside a class that Spring scans, they would apply to all. */
-interface ServiceConfigurations {
+public interface ServiceConfigurations {
   class Hints {
     @Bean
     ServiceInstanceListSupplier hints(ConfigurableApplicationContext context) {

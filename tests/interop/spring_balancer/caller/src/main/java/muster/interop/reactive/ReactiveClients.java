@@ -13,6 +13,7 @@ import org.springframework.core.env.Environment;
 import org.springframework.http.HttpMethod;
 import org.springframework.http.client.reactive.JdkClientHttpConnector;
 import org.springframework.http.client.reactive.ReactorClientHttpConnector;
+import org.springframework.web.reactive.function.client.ClientRequest;
 import org.springframework.web.reactive.function.client.ExchangeFilterFunction;
 import org.springframework.web.reactive.function.client.WebClient;
 import reactor.core.publisher.Mono;
@@ -47,6 +48,14 @@ class ReactiveClients {
     return clientOf(builder.clone().filter(ExchangeFilterFunction.ofResponseProcessor(response ->
         response.statusCode().isError() ? response.releaseBody().then(Mono.error(new IllegalStateException("bad")))
             : Mono.just(response))).build(), environment);
+  }
+
+  /** A filter makes each request anew, from its method, URL and headers. */
+  @Bean("WebClient-anew")
+  Client rebuildingWebClient(@LoadBalanced WebClient.Builder builder, Environment environment) {
+    return clientOf(builder.clone().filter((request, next) -> next.exchange(ClientRequest
+        .create(request.method(), request.url()).headers(all -> all.addAll(request.headers())).build())).build(),
+        environment);
   }
 
   /** Made by hand, with the JDK's HttpClient. */
