@@ -9,12 +9,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import muster.spring.balancer.Feature;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.convert.ApplicationConversionService;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
@@ -99,6 +101,18 @@ class MusterAutoConfigurationTest {
     runner.withInitializer(context -> context.getEnvironment().getPropertySources().addFirst(own))
         .withPropertyValues("eureka.client.fetch-registry=false")
         .run(context -> assertThat(context.getBean(Discovery.class).defersFetches()).isTrue());
+  }
+
+  @Test
+  void beansCanLookServicesUpWhileTheyAreDestroyed() {
+    try (PlayedNode node = new PlayedNode()) {
+      AtomicReference<Discovery> discovery = new AtomicReference<>();
+      runner.withBean(DisposableBean.class, () -> () -> discovery.get().follow("audit").join()).run(context -> {
+        context.getBean(EurekaClientConfigBean.class).setServiceUrl(node.config.getServiceUrl());
+        discovery.set(context.getBean(Discovery.class));
+      });
+      assertThat(node.paths).contains("/v1/watch");
+    }
   }
 
   @Test
