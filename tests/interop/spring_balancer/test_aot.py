@@ -10,7 +10,8 @@ from pathlib import Path
 
 from test_balancer import DEFAULTS, SCENES_MAX, Scenes
 
-from spring_program import JAVA
+# isort: split
+from spring_program import JAVA  # test_balancer has put its folder into the path
 
 # As Spring Cloud requires, the application names its services, and has no refresh scope.
 SERVICES = ",".join(f"scene-{number}" for number in range(SCENES_MAX - 6, SCENES_MAX))
@@ -24,9 +25,9 @@ def prepare(build, into):
     (into / "lib").symlink_to(build / "lib")
     path = f"{classes}:{into}/lib/*"
     generated = into / "generated"
-    subprocess.run([*JAVA, "-cp", path, "org.springframework.boot.SpringApplicationAotProcessor", "muster.interop.Caller",
-                    sources, generated / "resources", generated / "classes", "muster", "caller",
-                    *(f"--{one}" for one in SETTINGS)], check=True, stdout=subprocess.DEVNULL)
+    subprocess.run([*JAVA, "-cp", path, "org.springframework.boot.SpringApplicationAotProcessor",
+                    "muster.interop.Caller", sources, generated / "resources", generated / "classes", "muster",
+                    "caller", *(f"--{one}" for one in SETTINGS)], check=True, stdout=subprocess.DEVNULL)
     for folder in generated.iterdir():
         shutil.copytree(folder, classes, dirs_exist_ok=True)
     subprocess.run(["javac", "-J-XX:TieredStopAtLevel=1", "-nowarn", "-proc:none", "-cp", path, "-d", classes,

@@ -5,6 +5,7 @@ Method: one of two instances gets a fault while the registry lists it as UP. The
 import subprocess
 import time
 import unittest
+from typing import ClassVar
 
 from test_balancer import DEFAULTS, Scenes, failures
 
@@ -150,17 +151,17 @@ class OwnRetries:
 
 
 class ServletWithSpringsRetry(OwnRetries, Scenes):
-    attempts = {"RestClient": 2, "RestTemplate": 2, "Feign": 2}
+    attempts: ClassVar = {"RestClient": 2, "RestTemplate": 2, "Feign": 2}
     kind, clients, settings = "servlet", tuple(attempts), ("spring.cloud.loadbalancer.retry.enabled=true",)
 
 
 class FeignWithRetryer(OwnRetries, Scenes):
-    attempts = {"Feign": 4}
+    attempts: ClassVar = {"Feign": 4}
     kind, clients, settings = "servlet", tuple(attempts), (*DEFAULTS, "caller.feign-attempts=4")
 
 
 class ReactiveWithSpringsRetry(OwnRetries, Scenes):
-    attempts = {"WebClient": 2, "WebFlux-gateway": 2}
+    attempts: ClassVar = {"WebClient": 2, "WebFlux-gateway": 2}
     kind, clients, settings = "reactive", tuple(attempts), ("spring.cloud.loadbalancer.retry.enabled=true",)
 
     def test_the_log_warns_that_webclient_repeats_posts(self):
