@@ -5,6 +5,7 @@ import com.netflix.discovery.EurekaClient;
 import com.netflix.discovery.EurekaClientConfig;
 import com.netflix.discovery.shared.Application;
 import com.netflix.discovery.shared.Applications;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -16,6 +17,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.apache.commons.logging.LogFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.cloud.client.ServiceInstance;
 import org.springframework.cloud.client.discovery.event.HeartbeatEvent;
 import org.springframework.context.ApplicationEventPublisher;
@@ -27,7 +30,9 @@ import org.springframework.util.StringUtils;
  * The lists of both discovery clients. They come from a stream, or else from polls, or else from disk. Sends no request
  * until the program asks. Thread-safe.
  */
-final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoCloseable {
+final class Discovery implements SmartInitializingSingleton, ApplicationListener<HeartbeatEvent>, AutoCloseable {
+  private static final String SAMPLE =
+      "{\"service\": \"a\", \"id\": \"a\", \"address\": \"192.0.2.1\", \"status\": \"UP\"}";
   private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
   private final EurekaClientConfig config;
@@ -69,6 +74,19 @@ final class Discovery implements ApplicationListener<HeartbeatEvent>, AutoClosea
       lists.shuffle();
       emptyCaches.run();
       publishHeartbeat();
+    });
+  }
+
+  /** Loads what the first lookup needs, in the background. That lookup counts against the time limit of a call. */
+  @Override
+  public void afterSingletonsInstantiated() {
+    announcer.execute(() -> {
+      try {
+        nodes.http();
+        EurekaJson.read(EurekaJson.write(InstanceInfos.read(Follower.JSON.readTree(SAMPLE))));
+      } catch (IOException | RuntimeException failure) {
+        LogFactory.getLog(Discovery.class).debug("Cannot prepare the first lookup", failure);
+      }
     });
   }
 

@@ -230,7 +230,7 @@ abstract class Follower {
       forget();
     }
     if (++failures <= nodeCount) {
-      return ThreadLocalRandom.current().nextLong(PAUSE_MS);
+      return hasData ? ThreadLocalRandom.current().nextLong(PAUSE_MS) : 0; // a first lookup waits for this round
     }
     allFailed();
     if (!warned) {

@@ -129,7 +129,7 @@ final class Nodes {
     }
   }
 
-  private synchronized CloseableHttpClient http() {
+  synchronized CloseableHttpClient http() {
     if (http == null) {
       Optional<AbstractDiscoveryClientOptionalArgs<?>> given = Optional.ofNullable(tls);
       var connections = PoolingHttpClientConnectionManagerBuilder.create()
