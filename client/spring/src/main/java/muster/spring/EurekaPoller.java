@@ -215,7 +215,9 @@ final class EurekaPoller implements AutoCloseable {
 
   private boolean pollNode(EurekaApi api, Need need, long batches) throws IOException {
     List<InstanceInfo> found = read(api, need);
-    boolean doubtful = api.acceptsIsolated() || api.mayHaveLostData(found.stream().anyMatch(lists::hasRegistration));
+    // After an outage, a node may have started from an older snapshot. Only a stream's cursor would make it say so.
+    boolean doubtful =
+        failing || api.acceptsIsolated() || api.mayHaveLostData(found.stream().anyMatch(lists::hasRegistration));
     if (!need.scope().isEmpty() && !lists.applyPoll(need.scope(), found, doubtful, batches, System.nanoTime())) {
       return false;
     }

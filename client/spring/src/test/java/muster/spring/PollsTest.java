@@ -121,6 +121,17 @@ class PollsTest {
   }
 
   @Test
+  void theFirstPollAfterAnOutageTakesNothingAway() throws IOException {
+    node.responses.put("/v1/whoami", reply(200, "{}"));
+    node.lists(ORDERS, infos("orders", "a", "b"));
+    lookUp("orders");
+    node.responses.put(ORDERS, reply(503, ""));
+    node.awaitRequests(ORDERS, 2);
+    node.lists(ORDERS, infos("orders", "a", "c"));
+    eventually(() -> assertThat(lookUp("orders")).containsExactlyInAnyOrder("a", "b", "c"));
+  }
+
+  @Test
   void nodesThatRefillAreDoubtedAlthoughTheyHaveKnownRegistrations() throws IOException {
     node.responses.put("/v1/whoami", reply(200, "{}", "Muster-Refilling"));
     node.lists(ORDERS, infos("orders", "a", "b"));
