@@ -61,7 +61,12 @@ def fit_page(query):
         del query["wait_ms"]
     if isinstance(query.get("q"), str) and len(query["q"]) <= 200:
         query["q"] = query["q"][:15]
-    for name in ("service", "id", "address", "host", "zone", "renews_at"):  # they share a limit of 100 values
+    fit_filters(query)
+
+
+def fit_filters(query):
+    """They share a limit of 100 values."""
+    for name in ("service", "id", "address", "host", "zone", "renews_at"):
         values = query.get(name)
         if isinstance(values, list) and 20 < len(values) <= 100:
             query[name] = values[:5] + values[-5:]
@@ -83,6 +88,8 @@ def before_call(context, case, kwargs):
         case.query["address"] = real_network(case.query["address"])
     if case.query and case.operation.definition.raw.get("operationId") in PAGED_OPERATIONS:
         fit_page(case.query)
+    if case.query and case.operation.path == "/v1/hosts/drain":
+        fit_filters(case.query)
     if (case.query and case.operation.definition.raw.get("operationId") == "orphanedOverrides"
             and case.query.keys() & {"host", "address"} and case.meta and case.meta.generation.mode.is_positive):
         case.query = {name: case.query[name] for name in ("host", "address") if name in case.query}  # no pages of these

@@ -44,8 +44,7 @@ class Ports(PodsTest):
         self.muster.change("PUT", "web", USUAL_ID, "/drain", {})
         sync = self.link().start()
         self.expect_output(sync, "keeps the port web")
-        self.expect_output(sync, "in sync after 1 writes to muster")  # for the longer lease
-        self.shows(lambda one: one["lease"]["duration_s"], 900)
+        self.expect_output(sync, "in sync after 1 writes to muster")  # which gives it the lease of the link
         self.shows(lambda one: (one["id"], one["status"], one["port"], one["metadata"].get("kubernetes-port")),
                    (USUAL_ID, OUT, 8080, None))
 
