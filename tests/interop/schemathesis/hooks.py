@@ -57,7 +57,7 @@ def fit_page(query):
     if isinstance(query.get("after"), str):
         query["after"] = ""
     wait = str(query.get("wait_ms"))
-    if query.keys() & {"limit", "after", "q", "health"} and wait.isdecimal() and int(wait) <= 60_000:
+    if query.keys() & {"limit", "after", "q", "health", "details"} and wait.isdecimal() and int(wait) <= 60_000:
         del query["wait_ms"]
     if isinstance(query.get("q"), str) and len(query["q"]) <= 200:
         query["q"] = query["q"][:15]
