@@ -4,7 +4,6 @@ eject it. Method: in a network of its own, each service has one such instance an
 by name, and prints how many succeeded and who is ejected."""
 import http.server
 import os
-import socket
 import socketserver
 import subprocess
 import sys
@@ -79,6 +78,7 @@ for (let at = 2; at < process.argv.length; at += 2) {
 }
 await client.close();
 """
+OWN_NETWORK = "BAD_INSTANCES_HAS_OWN_NETWORK"
 # Connecting fails with EINVAL, EACCES, EHOSTUNREACH, ENETUNREACH and EADDRNOTAVAIL.
 UNREACHABLE = {"blackhole": "10.78.0.1", "prohibit": "10.78.0.2", "unreachable": "10.78.0.3", "no-route": "10.78.0.4",
                "no-ipv6": "::1"}
@@ -143,8 +143,10 @@ class BadInstances(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if "isolated" not in dict(socket.if_nameindex()).values():
+    # It turns IPv6 off, so it cannot share the namespace in which CI runs all suites.
+    if OWN_NETWORK not in os.environ:
         namespaces.unshare_or_exit("--net")
+        os.environ[OWN_NETWORK] = "1"
         isolated = FUNCTIONAL.parent / "support" / "isolated"
         os.execv(isolated, [isolated, sys.executable, *sys.argv])
     musterd.main()
