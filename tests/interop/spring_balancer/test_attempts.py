@@ -66,7 +66,7 @@ class EachClient:
             for number in range(6):
                 self.caller.call(client, name, 1, header, str(number))
             self.assertTrue(bad.posts)
-            if (client, header) != UNCHECKED:
+            if (client, header) != UNCHECKED and fault != "503, then die":  # that can die with an unread POST
                 self.assertEqual(len(set(bad.posts + good.posts)), 6)
             self.assertEqual(set(bad.posts) & set(good.posts), set())
         self.play(scene, self.clients, POSTS, ("drop", "die", "redirect", "503, then die"))
@@ -144,7 +144,7 @@ class OwnRetries:
             name, (bad, good) = self.working_service(client, 2)
             bad.set_fault("refuse")
             self.assertEqual(self.caller.call(client, name, CALLS, "X-Post", "N"), [good.name] * CALLS)
-        self.play(scene, self.clients)
+        self.play(scene, self.clients, at_a_time=1)
 
     # These libraries send a GET again by themselves if its connection ends without a byte.
     repeat_drops = ("RestClient", "RestTemplate", "Feign", "MVC-gateway")

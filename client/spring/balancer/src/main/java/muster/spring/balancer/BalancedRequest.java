@@ -92,10 +92,17 @@ final class BalancedRequest extends AbstractClientHttpRequest implements Streami
       return ApacheClients.send(Fields.read(inner, "httpClient"), Fields.read(inner, "httpRequest"),
           Fields.read(inner, "httpContext"), attempt, same -> execute(request, attempt));
     }
-    return Interruptions.send(attempt, same -> execute(request, attempt));
+    try {
+      return Interruptions.send(attempt, same -> execute(request, attempt));
+    } finally {
+      // These clients send the headers before they ask for the body, and an instance may act on the headers alone.
+      if (!attempt.isAborted() && attempt.stage() == Stage.UNSENT) {
+        attempt.setStage(Stage.UNKNOWN);
+      }
+    }
   }
 
-  /** All clients write a streaming body only once they are connected. Without its body, a request is incomplete. */
+  /** All clients write a streaming body only once they are connected. */
   private void setBodyOf(ClientHttpRequest request, Attempt attempt) throws IOException {
     if (!body.repeatable()) {
       attempt.setStream();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.ConnectException;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
@@ -27,6 +28,9 @@ import org.springframework.cloud.loadbalancer.core.LoadBalancerServiceInstanceCo
 import org.springframework.cloud.loadbalancer.support.ServiceInstanceListSuppliers;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpMethod;
+import org.springframework.http.StreamingHttpOutputMessage;
+import org.springframework.http.client.AbstractClientHttpRequest;
+import org.springframework.http.client.ClientHttpResponse;
 import reactor.core.Exceptions;
 import reactor.core.publisher.Mono;
 
@@ -50,12 +54,50 @@ class AttemptsTest {
         () -> ServiceInstanceListSuppliers.from("orders", instances), () -> 0, () -> {});
   }
 
-  private int tries(MusterLoadBalancer service, boolean blocks, HttpMethod method, Stage stage, IOException error) {
+  private static final class Breaking extends AbstractClientHttpRequest implements StreamingHttpOutputMessage {
+    private final HttpMethod method;
+    private final URI uri;
+
+    Breaking(HttpMethod method, URI uri) {
+      this.method = method;
+      this.uri = uri;
+    }
+
+    @Override
+    public HttpMethod getMethod() {
+      return method;
+    }
+
+    @Override
+    public URI getURI() {
+      return uri;
+    }
+
+    @Override
+    public void setBody(Body body) {}
+
+    @Override
+    protected OutputStream getBodyInternal(HttpHeaders headers) {
+      return OutputStream.nullOutputStream();
+    }
+
+    @Override
+    protected ClientHttpResponse executeInternal(HttpHeaders headers) throws IOException {
+      throw BROKEN;
+    }
+  }
+
+  /** Does what Spring does before it calls an adapter. */
+  private static URI choose(MusterLoadBalancer service, HttpMethod method) {
     Request<Object> request = new DefaultRequest<>(new RequestDataContext(
         new RequestData(method, URI.create("http://orders/it"), new HttpHeaders(), null, new HashMap<>())));
     Response<ServiceInstance> chosen = service.choose(request).block();
     service.onStartRequest(request, chosen);
-    URI uri = chosen.getServer().getUri().resolve("/it?q=a%20b");
+    return chosen.getServer().getUri().resolve("/it?q=a%20b");
+  }
+
+  private int tries(MusterLoadBalancer service, boolean blocks, HttpMethod method, Stage stage, IOException error) {
+    URI uri = choose(service, method);
     Attempts attempts = Handover.take(uri).pinnedIf(isPinned);
     List<URI> tried = new ArrayList<>();
     Attempts.BlockingSender<String> sender = attempt -> {
@@ -122,6 +164,21 @@ class AttemptsTest {
     assertThat(Transformers.areOwnIn(new LoadBalancerRequestFactory(null, List.of(springs)))).isFalse();
     isPinned = Transformers.areOwnIn(new LoadBalancerRequestFactory(null, List.of(springs, own)));
     assertThat(tries(9, HttpMethod.GET, Stage.UNSENT, REFUSED)).isEqualTo(1);
+  }
+
+  /** The factory's requests break as the JDK's can: after the headers, and before they have asked for the body. */
+  @Test
+  void postThatBreaksBeforeItsBodyStays() {
+    MusterLoadBalancer service = service(3);
+    URI uri = choose(service, HttpMethod.POST);
+    List<URI> tried = new ArrayList<>();
+    BalancedRequest request = new BalancedRequest((one, method) -> {
+      tried.add(one);
+      return new Breaking(method, one);
+    }, Handover.take(uri), uri, HttpMethod.POST);
+    request.setBody(out -> out.write(1));
+    assertThat(catchThrowable(request::execute)).isSameAs(BROKEN);
+    assertThat(tried).hasSize(1);
   }
 
   @Test
