@@ -4,6 +4,7 @@
 #include <type_traits>
 #include <variant>
 
+#include "server/core/encoding/drain_ledger.hpp"
 #include "server/core/values/record.hpp"
 #include "server/core/values/write_times.hpp"
 
