@@ -34,6 +34,8 @@ bool was_starting(const Entry& older, const Failure& failure, WallMs newer_ms) {
   constexpr WallMs between_names_ms = 3000, slack_ms = 100;
   const WallMs up_ms = older.times.up_since_ms, heard_ms = last_heard_ms(older.record);
   if (up_ms == 0 || up_ms > newer_ms) return true;
+  // A third party may register a name long before its process starts. Then its first pass has ended this failure.
+  if (failure.ended_ms != 0 && up_ms + slack_ms >= failure.ended_ms) return true;
   // A failure begins at the last pass, or else at the last registration.
   const bool has_passed_since = up_ms > heard_ms || failure.began_ms > heard_ms + slack_ms;
   return !has_passed_since && newer_ms <= heard_ms + between_names_ms;

@@ -49,6 +49,12 @@ TEST_CASE("random faults at shared ports leave no live instance missing") {
   });
 }
 
+TEST_CASE("a name that a third party has registered before its server started stays when the server adds its own") {
+  const SharedPortsResult result = run_shared_ports(490);
+  INFO(result.describe());
+  CHECK(result.misses.empty());
+}
+
 TEST_CASE("a seed of shared ports tells the same story again") {
   std::ostringstream first, second;
   run_shared_ports(1, &first);
