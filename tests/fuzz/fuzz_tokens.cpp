@@ -11,7 +11,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace muster::api;
   const std::string_view text(reinterpret_cast<const char*>(data), size);
   const auto parsed = Tokens::parse(text);
-  if (const auto* problem = std::get_if<std::string>(&parsed); problem && !problem->starts_with("line ")) std::abort();
+  if (const auto* problem = std::get_if<std::string>(&parsed);
+      problem && !problem->starts_with("line ") && !problem->starts_with("the file "))
+    std::abort();
 
   static const Tokens secret = std::get<Tokens>(Tokens::parse("a " + token_hash(new_token()) + " read"));
   if (secret.find_token(token_in(text))) std::abort();
