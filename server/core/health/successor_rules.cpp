@@ -72,7 +72,7 @@ std::optional<WallMs> service_appeared_ms(const PortIndex& ports, const Tombston
   for (const Slot* other : ports.at(endpoints[0], PortIndex::neighbours_max)) {
     const Record& record = other->entry->record;
     if (other->service != slot.service) {
-      neighbours_appeared_ms = std::max(neighbours_appeared_ms, appeared_ms(record));
+      neighbours_appeared_ms = std::max(neighbours_appeared_ms, service_appeared_ms_of(record));
       neighbours_heard_ms = std::max(neighbours_heard_ms, last_heard_ms(record));
     } else if (other != &slot && find_successor(ports, *other) == nullptr) {
       note(record);

@@ -49,8 +49,8 @@ TEST_CASE("random faults at shared ports leave no live instance missing") {
   });
 }
 
-TEST_CASE("a name that a third party has registered before its server started stays when the server adds its own") {
-  const SharedPortsResult result = run_shared_ports(490);
+TEST_CASE("a third party's name stays if it came before its server, or the server restarts with several new ids") {
+  const SharedPortsResult result = run_shared_ports(GENERATE(490u, 653u));
   INFO(result.describe());
   CHECK(result.misses.empty());
 }
