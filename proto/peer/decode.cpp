@@ -1,5 +1,6 @@
 #include "proto/peer/decode.hpp"
 
+#include <bitset>
 #include <limits>
 #include <utility>
 
@@ -10,9 +11,9 @@
 namespace muster::peer {
 namespace {
 
+constexpr std::uint64_t silent_ms_max = std::uint64_t{1} << 40U;  // 35 years
 /// The level of the leaves in the digest tree. The root has level 0.
 constexpr std::uint64_t leaf_level = 4;
-constexpr std::uint64_t probe_attempts_max = 10;
 constexpr std::uint64_t wall_s_max = std::uint64_t{1} << 50;  ///< its milliseconds fit into a signed number
 constexpr std::uint64_t parts_of_place = 16;
 /// The length of the shortest key with a value: two texts of one letter, and a number.
@@ -207,27 +208,15 @@ void read(RecordReader& in, Release& message) {
   message.by = in.operators_text("by");
 }
 
-void read(RecordReader& in, ProbeRequest& message) {
-  message.id = in.cbor().number("id");
-  message.attempts = static_cast<std::uint8_t>(in.cbor().number("attempts", probe_attempts_max));
-  message.key = in.key();
-}
-
-void read(RecordReader& in, OpenPorts& message) {
-  message.ports = keyed<OpenPort>(in, "ports", [&in] {
-    const std::uint64_t flags = in.cbor().number("flags");
-    return OpenPort{(flags & 1) != 0, (flags & 2) != 0, (flags & 4) != 0, (flags & 8) != 0, (flags & 16) != 0};
-  });
-}
-
-void read(RecordReader& in, PortNotes& message) {
-  message.notes = keyed<PortNote>(in, "notes", [&in] {
+void read(RecordReader& in, PortReports& message) {
+  message.reports = keyed<PortReport>(in, "reports", [&in] {
     CborReader& cbor = in.cbor();
-    cbor.array_of("note", 3);
-    const PortStep step = cbor.choice("step", PortStep::found_dead);
+    cbor.array_of("report", 4);
+    const PortState state = cbor.choice("state", PortState::silent);
     const std::uint64_t port = cbor.number("port");
-    const std::uint64_t flags = cbor.number("flags");
-    return PortNote{step, port, (flags & 1) != 0, (flags & 2) != 0};
+    const std::bitset<6> flags(cbor.number("flags"));
+    const std::uint64_t silent_ms = cbor.number("silent_ms", silent_ms_max);
+    return PortReport{state, port, flags[0], flags[1], flags[2], flags[3], flags[4], flags[5], silent_ms};
   });
 }
 
@@ -253,18 +242,11 @@ void read(RecordReader& in, CheckNotes& message) {
   });
 }
 
-void read(RecordReader& in, ProbeResponse& message) {
-  message.id = in.cbor().number("id");
-  message.result = in.cbor().choice("result", ProbeResult::unknown);
-}
-
 /// Reads the fields that were added after the first version, if the message has them. Returns the number of fields
 /// read.
 template <typename Content>
 std::size_t read_later(RecordReader& in, std::size_t items, Content& message) {
-  constexpr bool has_records = requires {
-    message.records.front().record;
-  };
+  constexpr bool has_records = requires { message.records.front().record; };
   std::size_t known = 0;
   if constexpr (has_records)
     if (items > known) in.removed_by(message.records), ++known;
@@ -274,8 +256,6 @@ std::size_t read_later(RecordReader& in, std::size_t items, Content& message) {
       if (in.entry(1, [&] { by = in.operators_text("by"); })) message.by = by;
       ++known;
     }
-  if constexpr (std::is_same_v<Content, ProbeRequest>)
-    if (items > known) message.second_port = in.cbor().number("second_port", 1) == 1, ++known;
   if constexpr (has_records) {
     if (items > known) in.unreachable(message.records), ++known;
     if (items > known) in.extensions(message.records), ++known;
@@ -351,14 +331,8 @@ Decoded read_kind(RecordReader& in, Kind kind, std::size_t items) {
       return read_message<Report>(in, items, 2);
     case Kind::release:
       return read_message<Release>(in, items, 3);
-    case Kind::probe_request:
-      return read_message<ProbeRequest>(in, items, 4);
-    case Kind::probe_response:
-      return read_message<ProbeResponse>(in, items, 2);
-    case Kind::open_ports:
-      return read_message<OpenPorts>(in, items, 1);
-    case Kind::port_notes:
-      return read_message<PortNotes>(in, items, 1);
+    case Kind::port_reports:
+      return read_message<PortReports>(in, items, 1);
     case Kind::check_notes:
       return read_message<CheckNotes>(in, items, 1);
   }
@@ -397,7 +371,7 @@ Decoded decode(std::string_view bytes, const model::InstanceLimits& limits, std:
   const std::uint64_t kind = cbor.number("kind");
   if (!cbor.good()) return Refused{cbor.problem()};
   if (items == 0) return Refused{"kind is missing: the message is empty"};
-  constexpr auto last = static_cast<std::uint64_t>(Kind::port_notes);
+  constexpr auto last = static_cast<std::uint64_t>(Kind::port_reports);
   if (kind == 0 || kind > last) return finish(cbor, items - 1, UnknownKind{kind});
   Decoded decoded = read_kind(in, static_cast<Kind>(kind), items - 1);
   if (auto* refused = std::get_if<Refused>(&decoded)) refused->clock = in.refused_clock();

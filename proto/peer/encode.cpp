@@ -205,32 +205,17 @@ void write(RecordWriter& out, const Release& message) {
   cbor.text(message.by);
 }
 
-void write(RecordWriter& out, const ProbeRequest& message) {
-  begin(out, Kind::probe_request, 5).number(message.id);
-  out.cbor().number(message.attempts);
-  out.key(message.key);
-  out.cbor().number(message.second_port ? 1 : 0);
-}
-
-void write(RecordWriter& out, const OpenPorts& message) {
-  CborWriter& cbor = begin(out, Kind::open_ports, 1);
-  cbor.array(3 * message.ports.size());
-  for (const auto& [key, port] : message.ports) {
+void write(RecordWriter& out, const PortReports& message) {
+  CborWriter& cbor = begin(out, Kind::port_reports, 1);
+  cbor.array(3 * message.reports.size());
+  for (const auto& [key, report] : message.reports) {
     out.key(key);
-    cbor.number((port.second_port ? 1U : 0U) | (port.own_address ? 2U : 0U) | (port.closed_now ? 4U : 0U) |
-                (port.open_now ? 8U : 0U) | (port.found_dead ? 16U : 0U));
-  }
-}
-
-void write(RecordWriter& out, const PortNotes& message) {
-  CborWriter& cbor = begin(out, Kind::port_notes, 1);
-  cbor.array(3 * message.notes.size());
-  for (const auto& [key, note] : message.notes) {
-    out.key(key);
-    cbor.array(3);
-    cbor.number(static_cast<std::uint64_t>(note.step));
-    cbor.number(note.port);
-    cbor.number((note.second_port ? 1U : 0U) | (note.own_address ? 2U : 0U));
+    cbor.array(4);
+    cbor.number(static_cast<std::uint64_t>(report.state));
+    cbor.number(report.port);
+    cbor.number((report.second_port ? 1U : 0U) | (report.own_address ? 2U : 0U) | (report.asks ? 4U : 0U) |
+                (report.was_reached ? 8U : 0U) | (report.hides ? 16U : 0U) | (report.is_dead ? 32U : 0U));
+    cbor.number(report.silent_ms);
   }
 }
 
@@ -251,11 +236,6 @@ void write(RecordWriter& out, const CheckNotes& message) {
     cbor.number(note.silent_s);
     cbor.number(note.result.failed);
   }
-}
-
-void write(RecordWriter& out, const ProbeResponse& message) {
-  begin(out, Kind::probe_response, 2).number(message.id);
-  out.cbor().number(static_cast<std::uint64_t>(message.result));
 }
 
 }  // namespace

@@ -52,10 +52,10 @@ struct Hello {
   bool operator==(const Hello&) const = default;
 };
 
-/// What every node announces. 0.7.0 sends a peer only the messages that these name, and was the first release with
-/// `port-notes`. `since-0.8` will tell later nodes from older ones when that message is gone.
-inline constexpr std::array<std::string_view, 9> common_capabilities{
-    "extensions", "successors", "data-report", "settings", "watchers", "checks", "notices", "port-notes", "since-0.8"};
+/// What every node announces. 0.7.0 sends a peer only the messages that these name. It announces `port-notes` in place
+/// of `since-0.8`.
+inline constexpr std::array<std::string_view, 8> common_capabilities{
+    "extensions", "successors", "data-report", "settings", "watchers", "checks", "notices", "since-0.8"};
 /// The node has a data directory, so it keeps its id when it restarts.
 inline constexpr std::string_view lasting_capability = "lasting";
 /// The node answers a StoreRequest.

@@ -20,17 +20,14 @@ enum class Kind : std::uint8_t {
   repair,
   report,
   release,
-  probe_request,
-  probe_response,
-  open_ports = 19,
   check_notes = 21,
   store_request,
   store_response,
-  port_notes = 25,
+  port_reports = 26,
 };
 
 /// Kinds that are no Message, so decode() reports them as unknown: see watchers.hpp and notices.hpp.
-/// The next kind is 26.
+/// 0.7.0 used 15, 16, 19 and 25 for ports. The next kind is 27.
 inline constexpr std::uint8_t watchers_request_kind = 17;
 inline constexpr std::uint8_t watchers_response_kind = 18;
 inline constexpr std::uint8_t notices_kind = 20;

@@ -191,55 +191,34 @@ enum class ProbeResult : std::uint8_t {
   unknown,  ///< no response, or closed at once, as by a proxy without a server behind it
 };
 
-/// Requests that a node connect to the port of an instance, up to `attempts` times. It responds with a ProbeResponse.
-struct ProbeRequest {
-  std::uint64_t id = 0;
-  Key key;
-  std::uint8_t attempts = 1;
-  bool second_port = false;  ///< the secure port of an instance that has two; a966ca7 skips this field
+/// What the sender knows of the port of an instance.
+enum class PortState : std::uint8_t {
+  untried,  ///< it may not probe the port, or cannot
+  reached,  ///< it has connected at some time, so the receiver may try too
+  open,     ///< it has just connected
+  alive,    ///< the instance has responded in another way
+  refused,  ///< its probes fail, and one was refused
+  silent,   ///< its probes time out
 };
 
-struct ProbeResponse {
-  std::uint64_t id = 0;
-  ProbeResult result = ProbeResult::unknown;
-};
-
-/// A port of an instance to which the sender has connected.
-struct OpenPort {
-  bool second_port = false;  ///< as in ProbeRequest
+struct PortReport {
+  PortState state = PortState::untried;
+  std::uint64_t port = 0;    ///< a hash of the address and port
+  bool second_port = false;  ///< the secure port of an instance that has two
   bool own_address = false;  ///< the instance calls from the address that it registered
-  bool closed_now = false;   ///< its lease is overdue, and the sender can no longer connect
-  bool open_now = false;     ///< its lease is overdue, and the sender has just connected
-  bool found_dead = false;   ///< the sender has hidden it while others of its service served
+  // Only with a failure:
+  bool asks = false;            ///< the receiver should probe too, and report
+  bool was_reached = false;     ///< some node has connected before
+  bool hides = false;           ///< the sender hides the instance because its host is silent
+  bool is_dead = false;         ///< it was overdue and hidden while others of its service worked
+  std::uint64_t silent_ms = 0;  ///< 0 without a signal of silence; otherwise 1 more than the time since
 
-  bool operator==(const OpenPort&) const = default;
+  bool operator==(const PortReport&) const = default;
 };
 
-/// Permits the receiver to connect to these ports too.
-struct OpenPorts {
-  std::vector<std::pair<Key, OpenPort>> ports;
-};
-
-enum class PortStep : std::uint8_t {
-  ask,         ///< the sender cannot connect to the port, and requests that the receiver try
-  confirm,     ///< the sender cannot connect either, or may not try
-  answered,    ///< the instance has shown that its host runs
-  hidden,      ///< the sender hides the instance because its host is silent
-  found_dead,  ///< to a node that was away: the sender hides it, since its lease is overdue and its port closed
-};
-
-struct PortNote {
-  PortStep step = PortStep::ask;
-  std::uint64_t port = 0;    ///< a hash of the address and port, which a node has reached before
-  bool second_port = false;  ///< as in OpenPort
-  bool own_address = false;  ///< as in OpenPort
-
-  bool operator==(const PortNote&) const = default;
-};
-
-/// About instances whose host may be silent.
-struct PortNotes {
-  std::vector<std::pair<Key, PortNote>> notes;
+/// See server/core/health/suspects.hpp.
+struct PortReports {
+  std::vector<std::pair<Key, PortReport>> reports;
 };
 
 enum class CheckStep : std::uint8_t {
@@ -284,8 +263,8 @@ struct StoreResponse {
   bool stored = false;
 };
 
-using Message = std::variant<Changes, Applied, Pull, StateChunk, ChunkApplied, Beacon, Renewals, LeaseStates, DigestAsk,
-                             Digests, LeafDigests, Repair, Report, Release, ProbeRequest, ProbeResponse, OpenPorts,
-                             CheckNotes, StoreRequest, StoreResponse, PortNotes>;
+using Message =
+    std::variant<Changes, Applied, Pull, StateChunk, ChunkApplied, Beacon, Renewals, LeaseStates, DigestAsk, Digests,
+                 LeafDigests, Repair, Report, Release, CheckNotes, StoreRequest, StoreResponse, PortReports>;
 
 }  // namespace muster::peer

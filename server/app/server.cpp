@@ -286,12 +286,12 @@ void Server::detect_crashes() {
                           });
                         }});
   registry_.on_probe([this](const core::Probe& probe) {
-    prober_.probe(
-        probe.target.address, probe.target.port, probe.attempts,
-        [this, id = probe.id](std::optional<core::ProbeResult> result) {
-          registry_.notify(core::Probed{id, result.value_or(core::ProbeResult::unknown), result.has_value()});
-        },
-        probe.is_for_host ? core::ProbeResult::connected : core::ProbeResult::unknown);
+    const auto done = [this, id = probe.id](std::optional<core::ProbeResult> result) {
+      registry_.notify(core::Probed{id, result.value_or(core::ProbeResult::unknown), result.has_value()});
+    };
+    if (probe.target.is_host()) return pinger_.ping(probe.target.address, done);
+    prober_.probe(probe.target.address, probe.target.port, done,
+                  probe.is_for_host ? core::ProbeResult::connected : core::ProbeResult::unknown);
   });
 }
 

@@ -41,6 +41,7 @@
 #include "server/app/status/retire_requests.hpp"
 #include "server/app/status/snapshot_requests.hpp"
 #include "server/app/status/token_expiry.hpp"
+#include "server/net/checks/pinger.hpp"
 #include "server/net/checks/prober.hpp"
 #include "server/net/server.hpp"
 #include "server/parts/parts.hpp"
@@ -126,6 +127,7 @@ class Server {
   NearLimits near_limits_{[this] { return limit_uses(); }};
   Attention attention_{registry_, events_.history()};
   net::Prober prober_;
+  net::Pinger pinger_{loop_};
   Background background_;
   const std::unique_ptr<api::TakenNames> taken_names_ = index_taken_names();
   api::Access access_;

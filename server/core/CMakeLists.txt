@@ -34,28 +34,26 @@ add_library(muster_core STATIC
   encoding/patch_log.cpp
   encoding/stored_requests.cpp
   encoding/wall_times.cpp
+  health/census.cpp
   health/check_reports.cpp
   health/check_rounds.cpp
   health/check_tallies.cpp
   health/check_verdicts.cpp
   health/checks.cpp
-  health/crash_detector.cpp
-  health/crash_detector_departures.cpp
-  health/crash_detector_ports.cpp
+  health/connections.cpp
   health/failed_majorities.cpp
-  health/kept_connections.cpp
+  health/failure_detector.cpp
   health/liveness.cpp
-  health/looks.cpp
-  health/partial_outages.cpp
-  health/port_watch.cpp
-  health/probes.cpp
+  health/pings.cpp
+  health/ports.cpp
+  health/probe_targets.cpp
+  health/prober.cpp
   health/reached_ports.cpp
-  health/returning_peers.cpp
-  health/roll_calls.cpp
-  health/silence_signals.cpp
-  health/silent_hosts.cpp
   health/successor_rules.cpp
   health/successors.cpp
+  health/suspect.cpp
+  health/suspects.cpp
+  health/sweeps.cpp
   health/verdict.cpp
   leases/absence.cpp
   leases/cluster_preservation.cpp

@@ -12,8 +12,6 @@
 #include "server/core/cluster/confirmations.hpp"
 #include "server/core/encoding/dated_writes.hpp"
 #include "server/core/health/failed_majorities.hpp"
-#include "server/core/health/returning_peers.hpp"
-#include "server/core/health/silent_hosts.hpp"
 #include "server/core/node/beacons.hpp"
 #include "server/core/node/change_feed.hpp"
 #include "server/core/node/commands.hpp"
@@ -53,29 +51,30 @@ class Node::Impl {
   Startup startup;
   Refill refill{settings.lease.defaults.interval_s, time.running()};
   NodeNames names;
-  Probes probes;
-  PortWatch ports;
-  Checks checks;
-  Successors successors{settings, time, membership, records, leases, checks};
-  CrashDetector crashes;
-  Liveness liveness;
-  SilentHosts silent_hosts{settings, time, membership, outbox, records.catalog(), leases, probes, ports, checks};
-  ReturningPeers returning_peers{time, membership, outbox, records.catalog(), leases, ports};
+  NodePart part{settings, time, membership, names, outbox, records};
+  Prober prober{part};
+  Ports ports{part, prober};
+  Suspects suspects{part, leases, prober, ports};
+  Census census{part, prober, ports, suspects};
+  Checks checks{part, overrides, ports, suspects, census};
+  Successors successors{part, leases, census, checks};
+  FailureDetector detector{part, leases, prober, ports, suspects, census, checks};
+  Liveness liveness{part, leases, overrides, ports, suspects, census, checks, successors};
   Effects effects;  ///< the effects of the event that is being handled
   ClusterPreservation cluster_preservation;
   MemoryBudget budget{settings, time, records.catalog(), startup};
   SpareRoom spare_room{settings, time, records.catalog(), refill};
-  Lifecycle lifecycle{settings, time, records, leases, overrides, tombstones, crashes, checks, budget};
-  StatusWrites status_writes{settings, records, overrides, crashes, time};
+  Lifecycle lifecycle{settings, time, records, leases, overrides, tombstones, detector, checks, budget};
+  StatusWrites status_writes{settings, records, overrides, detector, time};
   HostDrains host_drains{settings, time, replication, records, overrides};
-  FailedMajorities failed_majorities{time, records, tombstones};
-  Registrations registrations{settings, time,      membership,    records, leases,     overrides,  crashes,
+  FailedMajorities failed_majorities{part, tombstones};
+  Registrations registrations{settings, time,      membership,    records, leases,     overrides,  detector,
                               checks,   lifecycle, status_writes, budget,  spare_room, tombstones, host_drains};
   Commands commands{settings,  time,          membership,    records,    leases,   overrides,
-                    startup,   crashes,       checks,        successors, liveness, cluster_preservation,
+                    startup,   detector,      checks,        successors, liveness, cluster_preservation,
                     lifecycle, status_writes, registrations, names,      budget,   host_drains};
-  Replica replica{settings,  time,       membership, replication, records, leases,
-                  overrides, tombstones, startup,    names,       checks,  lifecycle};
+  Replica replica{settings,   time,    membership, replication, records,  leases,   overrides,
+                  tombstones, startup, names,      checks,      detector, lifecycle};
   ChangeFeed change_feed{settings, replication, records, tombstones, replica};
   PeerReport peer_report{settings, time, membership, replication, records, anti_entropy, names};
   Beacons beacons{settings, time, membership, replication, records, leases, anti_entropy, startup, refill};
@@ -89,11 +88,11 @@ class Node::Impl {
   void on(PeerUp up);
   void on(PeerDown down);
   void on(PeerMessage received);
-  void on(ConnectionClosed closed) { crashes.connection_closed(closed.connection, closed.by_client); }
+  void on(ConnectionClosed closed) { detector.connections().closed(closed.connection, closed.by_client); }
   void on(Backlog backlog) { time.set_behind(backlog.behind, settings.self_preservation.preserve_max_infrastructure); }
-  void on(const Probed& probed);
+  void on(const Probed& probed) { detector.receive(probed); }
   void on(Checked checked) { checks.receive(std::move(checked)); }
-  void on(const HostSilence& silence) { silent_hosts.receive(silence); }
+  void on(const HostSilence& silence) { detector.receive(silence); }
   void on(Reader reader) { readiness.notice(reader); }
   void on(DiskReport report) { durable_writes.receive(report); }
 
@@ -117,11 +116,6 @@ Node::Impl::Impl(Settings initial, Now now, std::uint64_t seed)
       confirmations(settings.origin, time, membership, replication, outbox),
       anti_entropy(outbox, membership),
       startup(settings.served_before, now.monotonic),
-      probes(settings.crash_detection, time),
-      ports(settings, time, membership, outbox, records, leases, probes),
-      checks(settings, time, membership, names, outbox, records, overrides, ports),
-      crashes(settings, time, membership, names, outbox, records, leases, overrides, probes, ports),
-      liveness(settings, time, membership, records, leases, ports, checks, successors),
       cluster_preservation(settings.origin.node, leases.self_preservation(), membership, names, outbox, effects) {
   replication.connect(replica);
   anti_entropy.connect(replica);
@@ -141,8 +135,10 @@ Effects Node::Impl::handle(Event&& event, Now now) {
   records.clock().own(HybridClock::clock_at(time.trusted().ms()));
   records.clock().pass_time(time.trusted().ms(), time.monotonic());
   std::visit([this](auto& each) { on(std::move(each)); }, event);
-  if (ports.has_answers()) [[unlikely]]
-    liveness.judge(silent_hosts.take_answers());
+  if (suspects.has_news()) [[unlikely]] {
+    liveness.review_soon();
+    ports.send();
+  }
   if (!records.changes().empty() || records.catalog().has_changed_standings()) keep_services_available();
   // This is done at the end, because commands still use their slots.
   lifecycle.trim_tombstones();
@@ -152,7 +148,7 @@ Effects Node::Impl::handle(Event&& event, Now now) {
           .preservations = std::move(effects.preservations),
           .nodes = std::move(effects.nodes),
           .messages = outbox.take(),
-          .probes = probes.take(),
+          .probes = prober.take_probes(),
           .checks = checks.take_runs(),
           .save = durable_writes.take_save(),
           .durable_result = std::exchange(effects.durable_result, std::nullopt),
@@ -205,26 +201,31 @@ void Node::Impl::store_for_peer(const model::Origin& peer, const peer::StoreRequ
   durable_writes.receive(peer, request);
 }
 
+/// The four steps must keep their order. Within a step, the order only decides whether a part sees a change in this
+/// tick or in the next.
 void Node::Impl::on(Timer) {
+  // 1. What has run out ends, so that no later step judges or announces it.
   overrides.follow_clock();
   if (time.leases_may_expire()) expire();
+
+  // 2. The node learns where it stands in the cluster.
   leases.send();
   reply(confirmations.pass_time());
   readiness.update_startup();
   replication.pass_time(settings.peers, time.running());
   leases.self_preservation().update_homes([this](const std::string& home) { return peer_report.state_of_home(home); },
                                           time.running());
-  probes.pass_time();
-  crashes.pass_time();
-  successors.pass_time();
+
+  // 3. It collects observations, and then judges the instances by them.
   checks.pass_time(startup.ready());
-  returning_peers.pass_time();
-  liveness.judge(silent_hosts.pass_time());
-  liveness.pass_time();
+  detector.pass_time(startup.ready());
+  successors.pass_time();
+  liveness.review_soon();
   failed_majorities.pass_time();
   if (startup.ready()) host_drains.pass_time();
-  ports.pass_time();
-  silent_hosts.begin_roll_calls();
+
+  // 4. It tells its peers and its disk. Lease states go before the beacon, which would renew those leases.
+  ports.send();
   leases.states().pass_time();
   anti_entropy.pass_time(time.running());
   membership.pass_time(beacons.own_state(), settings.peers, time.running(), time.awake());
@@ -258,12 +259,8 @@ void Node::Impl::expire() {
 /// The timer of a slot is for its lease while the instance is live, and then for its tombstone.
 void Node::Impl::on_timer(Slot& slot) {
   if (slot.live) {
-    const bool was_ok = !slot.is_overdue();
     successors.judge_lease(slot);
-    if (leases.has_expired(slot) && applies(Guess::lease_ends))
-      lifecycle.evict(slot, Cause::expired);
-    else if (was_ok && slot.is_overdue() && leases.is_home(slot))
-      crashes.suspect(slot);
+    if (leases.has_expired(slot) && applies(Guess::lease_ends)) lifecycle.evict(slot, Cause::expired);
   } else if (leases.forget(slot)) {  // it expired, and has now counted as failing for one more lease duration
     tombstones.schedule(slot, settings.tombstone_retention);
   } else if (tombstones.may_forget(slot, settings.peers)) {
@@ -298,13 +295,6 @@ void Node::Impl::on(PeerDown down) {
   durable_writes.down(peer);
 }
 
-void Node::Impl::on(const Probed& probed) {
-  probes.ended();
-  crashes.receive(probed);
-  ports.receive(probed);
-  silent_hosts.receive(probed);
-}
-
 void Node::Impl::on(PeerMessage received) {
   const auto apply = [&](auto& message) {
     using Message = std::decay_t<decltype(message)>;
@@ -315,12 +305,8 @@ void Node::Impl::on(PeerMessage received) {
       beacons.apply_beacon(peer, message);
     else if constexpr (std::is_same_v<Message, peer::Applied>)
       reply(confirmations.receive(peer, message));
-    else if constexpr (std::is_same_v<Message, peer::ProbeRequest> || std::is_same_v<Message, peer::ProbeResponse>)
-      crashes.receive(peer, message);
-    else if constexpr (std::is_same_v<Message, peer::OpenPorts>)
-      ports.receive(peer, message);
-    else if constexpr (std::is_same_v<Message, peer::PortNotes>)
-      returning_peers.receive(peer, message), silent_hosts.receive(peer, message);
+    else if constexpr (std::is_same_v<Message, peer::PortReports>)
+      suspects.receive(peer, message);
     else if constexpr (std::is_same_v<Message, peer::CheckNotes>)
       checks.receive(peer, message);
     else if constexpr (std::is_same_v<Message, peer::StoreRequest>)
@@ -424,8 +410,7 @@ LastCheck Node::last_check(const Key& key) const {
 }
 bool Node::owns_check(const Key& key) const {
   const Slot* slot = impl_->records.find(key);
-  return slot != nullptr && slot->live && is_checked(slot->entry->record) &&
-         impl_->checks.owner(*slot) == impl_->settings.origin.node;
+  return slot != nullptr && slot->live && is_checked(slot->entry->record) && impl_->checks.owns(slot->key_hash);
 }
 EntryPtr Node::ended(const Key& key) const {
   const Slot* slot = impl_->records.find(key);
@@ -563,11 +548,12 @@ void Node::restored(const VersionVector& known, const VersionVector& floors) {
   impl_->readiness.restored();
 }
 KnownPorts Node::known_ports() const {
-  return impl_->ports.known();
+  return impl_->ports.to_store(impl_->suspects.hidden());
 }
 
 void Node::restore_port(const KnownPort& port) {
-  impl_->ports.restore(port);
+  Slot* slot = impl_->records.catalog().find_live(port.key_hash);
+  if (slot != nullptr && impl_->ports.restore(*slot, port)) impl_->suspects.note_death(*slot);
 }
 
 TroubledServices Node::troubled_services() const {
@@ -594,11 +580,11 @@ bool Node::hears_all_peers() const {
 }
 
 bool Node::watches(std::string_view address) const {
-  return impl_->silent_hosts.watches(address);
+  return impl_->detector.watches(address);
 }
 
 bool Node::follows(std::uint64_t connection) const {
-  return impl_->crashes.follows(connection);
+  return impl_->detector.connections().follows(connection);
 }
 std::uint64_t Node::content_root() const {
   return impl_->records.catalog().tree().root();
@@ -617,7 +603,7 @@ Counters Node::counters() const {
   out.cancels = impl_->commands.counts().cancels;
   out.defended = impl_->replica.defended();
   out.repaired = impl_->anti_entropy.repaired();
-  out.crashes = impl_->crashes.counters();
+  out.crashes = {impl_->prober.total(), impl_->liveness.crashes()};
   out.checks = impl_->checks.total();
   out.pauses = impl_->time.pauses();
   out.memory_refusals = impl_->budget.refusals();

@@ -2,6 +2,7 @@ if(MUSTER_SANITIZE)
   add_compile_options(-O0)  # with sanitizers, optimising Asio's templates takes five times as long as compiling them
 endif()
 add_library(muster_net STATIC
+  checks/pinger.cpp
   checks/prober.cpp
   grpc/channel.cpp
   grpc/channel_input.cpp

@@ -24,6 +24,7 @@ muster_test_program(net_tests TEST net_tests LABELS net threads TIMEOUT 300
     peers/peer_strangers_test.cpp
     peers/peers_test.cpp
     overload/priority_test.cpp
+    checks/pinger_test.cpp
     checks/prober_test.cpp
     raw_peer.cpp
     http/request_reader_test.cpp

@@ -35,7 +35,7 @@ void respond_to_dry_run(const ExchangePtr& exchange, Registry& registry, const S
       const core::Registration& registered = *outcome.state.entry->record.registration;
       out.key("before");
       muster::v1::write_registration(out, *registered.payload, registered.reported);
-      if (outcome.state.entry->suspicion != core::Suspicion::none) out.boolean("suspected", true);
+      if (outcome.state.entry->succession != core::Succession::none) out.boolean("suspected", true);
     }
     out.key("after");
     muster::v1::write_registration(out, *wanted.payload, wanted.reported);

@@ -89,7 +89,7 @@ muster::v1::InstanceOut InstanceDocument::content(core::LeaseState state) const 
   if (core::is_unreachable(entry_->record) && !core::awaits_first_check(entry_->record)) {
     const core::Unreachable& unreachable = *entry_->record.unreachable;
     out.unreachable = {core::time_of_write(entry_->record, unreachable.version), unreachable.reason};
-    if (entry_->suspicion == core::Suspicion::hides)
+    if (entry_->succession == core::Succession::hides)
       out.unreachable->reason = core::reason_of(core::Evidence::check_succeeded);
   } else if (entry_->presumed_dead()) {
     out.unreachable = {core::WallMs{entry_->presumed_dead_s} * 1000, core::reason_of_presumption(*entry_)};

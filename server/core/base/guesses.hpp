@@ -10,12 +10,12 @@ namespace muster::core {
 BOOST_DEFINE_FIXED_ENUM_CLASS(Guess, std::uint8_t, lease_ends, clients_have_moved, unmet_home, peers_have_ended,
                               refusal, late_refusal, refusal_without_home, departure, closed_port, successor,
                               hidden_earlier, refused_check, silent_check, ttl_ends, checked_successor, other_host,
-                              older_timestamp, shutdown, failing_together, silent_home, isolation, open_port,
-                              two_more_intervals, waits_for_home, backs_off, unprobed, term_after_recovery,
-                              taken_back_at_start, pause, many_refusals, open_to_peer, fails_open, isolated_check,
-                              lost_report, report_paths, removal_waits, send_away, warming, lost_data, ordered_pull,
-                              short_delta, postponed_delta, same_source, even_reads, uneven_reads, shared_interval,
-                              same_peers, silent_host, silent_connection, silent_peer, dead_at_peer)
+                              failing_together, silent_home, isolation, open_port, two_more_intervals, waits_for_home,
+                              backs_off, unprobed, term_after_recovery, taken_back_at_start, pause, many_refusals,
+                              open_to_peer, fails_open, isolated_check, lost_report, report_paths, removal_waits,
+                              send_away, warming, lost_data, ordered_pull, short_delta, postponed_delta, same_source,
+                              even_reads, uneven_reads, shared_interval, same_peers, silent_host, silent_connection,
+                              silent_peer, silent_ping, sweep_at_start, dead_at_peer)
 
 /// Always true in musterd, like applies(Rule). Put it last in a condition, since the simulator repeats each trial that
 /// has reached this call.

@@ -29,21 +29,17 @@ struct SelfPreservationSettings {
   unsigned failing_percent = 15;   ///< for a service; in larger scopes, half must fail
   std::chrono::seconds preserve_max_service{120};
   std::chrono::seconds preserve_max_infrastructure{900};
-  unsigned floor_percent = 50;  ///< if less of a service is left, none of it is presumed dead: see liveness.hpp
-
-  bool is_below_floor(std::size_t failing, std::size_t all) const {
-    return (all - failing) * 100 < all * floor_percent && failing >= failing_min;
-  }
+  unsigned floor_percent = 50;  ///< if less of a service is left, none of it is presumed dead: see census.hpp
 };
 
-/// Whether and where a node connects to instances, to find those whose process has ended. See crash_detector.hpp.
+/// Whether and where a node connects to instances, to find those whose process has ended. See suspects.hpp.
 struct CrashDetectionSettings {
   bool enabled = true;
   std::vector<model::IpNetwork> allow = {};  ///< also connect to instances here if another address renews them
   bool loopback = false;                     ///< also connect to instances on this host
   unsigned probes_per_second = 2'000;
   std::set<std::string> host_addresses = {};  ///< of the node's own host, as model::to_string() writes them
-  std::chrono::milliseconds silence{3'500};   ///< see silent_hosts.hpp; zero turns that rule off
+  std::chrono::milliseconds silence{3'500};   ///< see suspect.hpp; zero turns that rule off
 };
 
 struct CheckSettings {

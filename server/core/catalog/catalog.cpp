@@ -403,7 +403,6 @@ void Catalog::set_lease_state(Slot& slot, LeaseState state, std::uint32_t now_s)
     overdue_[lateness.place_] = overdue_.back();
     overdue_.pop_back();
     lateness = {};
-    slot.port.forget_results({});
   } else {
     slot.service->lease_states[slot.entry->id] = state;
     if (lateness.state_ == LeaseState::ok) {
@@ -431,18 +430,6 @@ std::vector<std::string> Catalog::services_with_unusual_supply() const {
   std::vector<std::string> out;
   for (const auto& [name, service] : services_)
     if (service->size > 0 && !service->supply.is_usual()) out.emplace_back(name);
-  return out;
-}
-
-std::vector<Slot*> Catalog::overdue_by_service() const {
-  std::vector<Slot*> out(overdue_.size());
-  boost::unordered_flat_map<const Service*, std::size_t> next_places;
-  std::size_t reserved = 0;
-  for (Slot* slot : overdue_) {
-    const auto [next, is_first] = next_places.try_emplace(slot->service, reserved);
-    if (is_first) reserved += slot->service->lease_states.size();
-    out[next->second++] = slot;
-  }
   return out;
 }
 

@@ -53,10 +53,7 @@ class Catalog {
   /// Call it after replace() if content changed. Sets the revision of the service and of the registry.
   void changed(Service& service, std::uint64_t revision);
   void set_lease_state(Slot& slot, LeaseState state, std::uint32_t now_s);
-  /// These set the other facts of Lateness, which end with the lateness.
-  static void set_found_here(Slot& slot) { slot.lateness.is_found_here_ = true; }
-  static void set_hides(Slot& slot, bool hides) { slot.lateness.hides_ = hides; }
-  static void set_doubt(Slot& slot, Doubt doubt);
+  void set_doubt(Slot& slot, Doubt doubt);
 
   ServiceViewPtr service_view(std::string_view name) const;
   RegistryViewPtr registry_view() const;
@@ -97,8 +94,6 @@ class Catalog {
   std::size_t presumed_dead() const { return presumed_dead_; }
   /// The instances whose lease is late or preserved, in no particular order.
   const std::vector<Slot*>& overdue() const { return overdue_; }
-  /// The same, with those of each service next to each other.
-  std::vector<Slot*> overdue_by_service() const;
   /// The number of instances that are UP, and renew, pass their checks or have an open port.
   std::size_t serving(const Service& service) const;
   std::vector<std::string> services_with_unusual_supply() const;

@@ -49,11 +49,8 @@ class Lateness {
   LeaseState state() const { return state_; }
   /// When the state last changed, by the wall clock.
   std::uint32_t since_s() const { return since_s_; }
-  /// Whether this node has found the lease overdue as its home, and tells its peers so.
-  bool is_found_here() const { return is_found_here_; }
   bool was_preserved() const { return was_preserved_; }
-  /// The results of the last review by Liveness: whether the lateness alone hides the instance, and the doubt.
-  bool hides() const { return hides_; }
+  /// By the last verdict.
   Doubt doubt() const { return doubt_; }
 
  private:
@@ -63,9 +60,7 @@ class Lateness {
   std::uint32_t place_ = 0;  ///< in Catalog::overdue()
   LeaseState state_ = LeaseState::ok;
   Doubt doubt_ = Doubt::none;
-  bool is_found_here_ : 1 = false;
-  bool was_preserved_ : 1 = false;
-  bool hides_ : 1 = false;
+  bool was_preserved_ = false;
 };
 
 }  // namespace muster::core

@@ -3,17 +3,18 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include <boost/container/deque.hpp>
 
 #include "server/core/base/timer_wheel.hpp"
 #include "server/core/catalog/claims.hpp"
-#include "server/core/catalog/crash_watch.hpp"
 #include "server/core/catalog/lease.hpp"
 #include "server/core/catalog/other_hosts.hpp"
 #include "server/core/catalog/port_record.hpp"
 #include "server/core/catalog/scopes.hpp"
+#include "server/core/values/evidence.hpp"
 #include "server/core/values/record_memory.hpp"
 #include "server/core/values/reserve.hpp"
 #include "server/core/values/supply.hpp"
@@ -26,7 +27,7 @@ namespace muster::core {
 using ChangeNumbers = boost::container::deque<std::uint64_t, void,
                                               boost::container::deque_options<boost::container::block_size<8u>>::type>;
 
-/// The last time at which a service, or the whole registry, failed open. See liveness.hpp.
+/// The last time at which a service, or the whole registry, failed open. See census.hpp.
 struct Shortage {
   Monotonic at = never;
   std::uint32_t failing = 0;  ///< instances that had failed together
@@ -101,11 +102,14 @@ struct Slot : TimerHook {
   [[no_unique_address]] Lease lease;
   Lateness lateness;
   [[no_unique_address]] Claims claims;
+  PortFindings findings;
+  ProbeRequests probes;
   PortRecord port;
   std::uint32_t row = 0;  ///< in one of the catalog's tables of entries, unless its record is empty
   [[no_unique_address]] OtherHosts other_hosts;
   std::uint32_t full_state = 0;  ///< for Replica: the number of the last full state of a peer that contained it
-  [[no_unique_address]] CrashWatch crash_watch;
+  [[no_unique_address]] ClientConnection connection;
+  std::optional<Evidence> evidence;  ///< of the last verdict, while it is overdue or a suspect; Records writes it
 
   Key key() const { return entry->key(); }
   LeaseState lease_state() const { return lateness.state(); }
@@ -114,8 +118,10 @@ struct Slot : TimerHook {
   bool would_be_up() const { return entry->visible == Status::up || entry->presumed_dead(); }
   /// Whether the lease has run out since its last renewal, even if it has more time now.
   bool lease_has_run_out() const { return lease.had_grace() || lateness.was_preserved(); }
+  /// What the probes have found since the lease has been overdue.
+  Port port_state() const { return is_overdue() ? findings.state_ : Port::unknown; }
   /// Whether the port is open, and no other instance explains that.
-  bool port_speaks_for_it() const { return port.state() == Port::open && !lease_is_succeeded; }
+  bool port_speaks_for_it() const { return port_state() == Port::open && !lease_is_succeeded; }
   /// Running time of the end of the record.
   Monotonic ended() const { return ended_; }
 

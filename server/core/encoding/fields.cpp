@@ -80,7 +80,7 @@ struct FieldText<ProbeObstacle> {
   static constexpr std::array<Name, 4> names{{{ProbeObstacle::other_address, "address"},
                                               {ProbeObstacle::loopback, "loopback"},
                                               {ProbeObstacle::closed_port, "port"},
-                                              {ProbeObstacle::closed_to_witness, "witness"}}};
+                                              {ProbeObstacle::closed_to_peer, "witness"}}};
 
   static std::optional<std::string> write(ProbeObstacle obstacle) {
     const auto* const found = std::ranges::find(names, obstacle, &Name::first);

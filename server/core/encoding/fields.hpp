@@ -54,11 +54,11 @@ enum class ProbeObstacle : std::uint8_t {
   disabled,
   no_port,
   no_ip_address,
-  no_witness,
+  no_peer,
   other_address,
   loopback,
   closed_port,
-  closed_to_witness,
+  closed_to_peer,  ///< only 0.7.0 and earlier releases note this
   queued,
 };
 

@@ -158,7 +158,7 @@ void Checks::review_ttls(const Key& key, State& state, const std::vector<model::
     if (overdue.count() <= 0 || ttl.state == CheckState::expired || ttl.span >= endless_ttl) continue;
     if (may_have_missed(ttl) && applies(Guess::lost_report)) {
       in_doubt = in_doubt || overdue > doubt_to_try_port;
-    } else if (owner_among(peers, *state.slot) == settings_.origin.node && applies(Guess::ttl_ends)) {
+    } else if (owner_among(peers, state.slot->key_hash) == settings_.origin.node && applies(Guess::ttl_ends)) {
       return record_report(state, ttl.id, CheckState::expired, {});
     }
   }
@@ -224,7 +224,7 @@ bool Checks::apply_later_reports(const Slot& slot, Record& merged) const {
 bool Checks::fails_only_behind_partition(const Slot& slot, const Record& merged) const {
   const State& state = state_of(slot);
   if (time_.running() - link_came_up_ >= Membership::time_to_merge || awaits_first_check(merged) ||
-      observe(slot).sign != Sign::on_time ||
+      observe(slot).condition != Condition::on_time ||
       hash_of(check_target_of(*merged.registration->payload)) != state.target_hash)
     return false;
   const WallMs now_ms = records_.clock().now_ms(time_.trusted().ms());
@@ -251,7 +251,7 @@ void Checks::restart_ttl(Slot& slot, std::string_view id) {
 bool Checks::most_are_down() const {
   const auto down = static_cast<std::size_t>(std::ranges::count_if(
       states_, [](const auto& item) { return item.second.slot->entry->visible == Status::down; }));
-  return down >= settings_.self_preservation.failing_min && 2 * down > states_.size();
+  return census_.are_most(down, states_.size());
 }
 
 std::vector<Slot*> Checks::review(bool ready) {
@@ -265,7 +265,7 @@ std::vector<Slot*> Checks::review(bool ready) {
     State& state = *place->second;
     if (!state.ttls.empty()) review_ttls(place->first, state, peers);
     if (state.remove_after && is_due_for_removal(state, /*most_fail=*/false) &&
-        owner_among(peers, *state.slot) == settings_.origin.node)
+        owner_among(peers, state.slot->key_hash) == settings_.origin.node)
       due.push_back(&state);
     place = state.ttls.empty() && !state.remove_after ? with_timers_.erase(place) : std::next(place);
   }

@@ -6,10 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "server/core/base/outbox.hpp"
-#include "server/core/base/running_time.hpp"
-#include "server/core/base/settings.hpp"
-#include "server/core/cluster/membership.hpp"
+#include "server/core/health/node_part.hpp"
 #include "server/core/values/check_run.hpp"
 
 namespace muster::core {
@@ -23,14 +20,12 @@ struct RoundResults {
 
 /// Runs checks at this node, for itself and for its peers. In a *round*, this node runs the check. Unless that passes,
 /// it asks the witnesses to run it too. The round ends with the first pass, or when all have answered.
-class CheckRounds {
+class CheckRounds : NodePart {
  public:
   /// Each needs a file descriptor. Rounds leave half of them to the requests of peers.
   static constexpr std::size_t in_flight_max = 2'000;
 
-  /// The references must outlive this object. `settings` may change.
-  CheckRounds(const Settings& settings, const RunningTime& time, const Membership& membership, Outbox& outbox)
-      : settings_(settings), time_(time), membership_(membership), outbox_(outbox) {}
+  explicit CheckRounds(const NodePart& node) : NodePart(node) {}
 
   bool may_begin() const { return running_.size() < in_flight_max / 2; }
   /// See CheckTarget::skipped. The witnesses skip the same checks.
@@ -71,10 +66,6 @@ class CheckRounds {
   void finish(const Run& run, model::CheckResult result);
   void end(Rounds::iterator round);
 
-  const Settings& settings_;
-  const RunningTime& time_;
-  const Membership& membership_;
-  Outbox& outbox_;
   std::map<std::uint64_t, Run> running_;
   Rounds rounds_;
   std::multimap<Monotonic, std::uint64_t> deadlines_;  ///< of rounds that have asked witnesses, in awake time

@@ -18,8 +18,11 @@ namespace {
 constexpr unsigned rounds_to_change = 2;
 /// The time until the round that confirms a change.
 constexpr Monotonic confirming_pause{1'000'000};
-/// Instances that fall silent together are found within an interval and this time. Only then is the floor right.
-constexpr Monotonic silence_spread{2'000'000};
+
+/// Instances that fall silent together are found within this time. Only then is the census right.
+Monotonic time_to_spread(const CheckTarget& target) {
+  return std::chrono::seconds(target.check.interval_s + 2) + target.timeout();
+}
 
 /// Lower is better evidence.
 int rank_as_evidence(const model::CheckResult& result) {
@@ -54,7 +57,7 @@ void Checks::conclude_rounds() {
     const Version status_before = state.status_version;
     conclude(state, round);
     const bool was_blind = state.silent_since && state.began_in_isolation && !is_isolated();
-    const bool confirms = was_blind || state.passes == 1 || (state.failures == 1 && !state.slot->port.is_closed());
+    const bool confirms = was_blind || state.passes == 1 || (state.failures == 1 && !is_silent_for_long(state));
     schedule(key, state, confirms ? time_.awake() + confirming_pause : next_turn(state));
     if (std::exchange(state.is_hurried, false)) hurry(*state.slot);
     to_tell_[key] = verdict_of(state);
@@ -112,7 +115,7 @@ void Checks::on_pass(State& state) {
   const bool moves =
       state.target.check.resolve && new_address && model::may_check(*new_address, settings_.checks.allow);
   note_failure_ended(state);
-  if (state.slot->entry->suspicion == Suspicion::hides && !moves) return on_pass_while_hidden(state);
+  if (state.slot->entry->succession == Succession::hides && !moves) return on_pass_while_hidden(state);
   end_silence_by_pass(state, state.last.node);
   note_silence_in_record(state, false);
   const Record& before = state.slot->entry->record;
@@ -138,12 +141,12 @@ void Checks::on_pass_while_hidden(State& state) {
   record(state, std::move(changed), Cause::unreachable);
 }
 
-void Checks::set_suspicion(Slot& slot, Suspicion suspicion) {
-  if (slot.entry->suspicion == suspicion) return;
+void Checks::set_succession(Slot& slot, Succession succession) {
+  if (slot.entry->succession == succession) return;
   State& state = *by_slot_.at(&slot);
-  const bool did_hide = slot.entry->suspicion == Suspicion::hides;
-  records_.set_suspicion(slot, suspicion);
-  if (did_hide == (suspicion == Suspicion::hides)) return;
+  const bool did_hide = slot.entry->succession == Succession::hides;
+  records_.set_succession(slot, succession);
+  if (did_hide == (succession == Succession::hides)) return;
   hurry(slot);
   // The instance may be the last of its service, so it does not wait for further passes.
   if (!did_hide || !state.last.result.passed() || !is_unreachable(slot.entry->record)) return;
@@ -157,7 +160,7 @@ void Checks::note_failure_began(const State& state) {
   const Record& before = state.slot->entry->record;
   const std::optional<Failure> noted = last_failure(before);
   if ((noted && noted->ended_ms == 0) || state.target.stands_in || !has_own_address(before)) return;
-  const Failure failure = new_failure_of(records_.catalog().ports(), *state.slot);
+  const Failure failure = new_failure_of(catalog_.ports(), *state.slot);
   records_.set_field(*state.slot, field::failure, failure);
 }
 
@@ -169,9 +172,9 @@ void Checks::note_failure_ended(const State& state) {
 }
 
 void Checks::found_dead(Slot& slot) {
-  const State& state = state_of(slot);
-  if (state.silence_confirmed && !state.target.stands_in && owner(slot) == settings_.origin.node)
-    note_silence_in_record(state, true);
+  State& state = *by_slot_.at(&slot);
+  state.was_found_dead = true;
+  if (state.silence_confirmed && !state.target.stands_in && owns(slot.key_hash)) note_silence_in_record(state, true);
 }
 
 void Checks::note_silence_in_record(const State& state, bool is_silent) {
@@ -195,13 +198,12 @@ void Checks::on_failure(State& state, Confirmation confirmation, bool silence) {
   if (!is_new && (silence || confirmation == Confirmation::only_for_silence)) {
     const Monotonic since = state.silent_since.value_or(time_.running());
     set_silent(state, since);
-    const SelfPreservationSettings& rules = settings_.self_preservation;
     state.silence_confirmed = confirmation == Confirmation::given;
     if (!state.silence_confirmed) return;
     report_silence(state);
     note_failure_began(state);
-    if (state.slot->port.was_found_dead()) found_dead(*state.slot);  // this node may not have owned the check then
-    if (rules.enabled && time_.running() - since < rules.preserve_max_infrastructure) return;
+    if (was_found_dead(state)) found_dead(*state.slot);  // this node may not have owned the check then
+    if (time_.running() - since < census_.failing_open_max()) return;
   }
   // A new instance gets a second try in any case, since many register just before they listen.
   if (state.failures < rounds_to_change && (is_new || !state.target.is_named)) return;
@@ -247,7 +249,7 @@ void Checks::record(State& state, Record record, Cause cause) {
 }
 
 void Checks::set_last(State& state, LastCheck last) {
-  if (last.result.passed() && state.slot->entry->suspicion == Suspicion::hides) {
+  if (last.result.passed() && state.slot->entry->succession == Succession::hides) {
     state.failing_since = time_.running();  // succession alone removes no instance
   } else if (last.result.passed()) {
     note_sign_of_life(state, has_own_address(state.slot->entry->record));
@@ -267,11 +269,11 @@ void Checks::note_sign_of_life(State& state, bool is_from_own_address) {
   Slot& slot = *state.slot;
   Leases::note_sign_of_life(slot, time_.wall_ms());
   if (!state.target.check.is_run()) return;  // it has no port, or only its name was resolved
-  if (slot.port.is_suspected()) ports_.note_answer(slot);
+  suspects_.note_response(slot);
   if (slot.port.was_reached())
-    state.signs_without_contact = 0;
-  else if (settings_.crash_detection.silence.count() > 0 && std::has_single_bit(++state.signs_without_contact))
-    ports_.permit(slot, {.own_address = is_from_own_address});
+    state.passes_without_probe = 0;
+  else if (suspects_.finds_dead_hosts() && std::has_single_bit(++state.passes_without_probe))
+    ports_.learn_checked(slot, is_from_own_address);
 }
 
 void Checks::set_silent(State& state, std::optional<Monotonic> since) {
@@ -282,6 +284,7 @@ void Checks::set_silent(State& state, std::optional<Monotonic> since) {
   if (since || state.silent_since)
     records_.set_lease_state(*state.slot, since ? LeaseState::late : LeaseState::ok, Circumstance::judged_anew);
   state.silent_since = since;
+  if (!since) state.was_found_dead = false;
 }
 
 void Checks::report_silence(State& state) {
@@ -295,30 +298,33 @@ void Checks::end_silence_by_pass(State& state, std::uint64_t node) {
     records_.report_check(*state.slot, Circumstance::check_passing, node);
   if (state.silent_since) records_.set_lease_state(*state.slot, LeaseState::ok);
   state.silent_since.reset();
+  state.was_found_dead = false;
 }
 
-void Checks::watch(Slot& slot) const {
-  const State& state = state_of(slot);
-  const Monotonic wait = std::chrono::seconds(state.target.check.interval_s) + state.target.timeout() + silence_spread;
-  const bool has_lasted = state.silent_since && time_.running() - *state.silent_since >= wait;
-  // The note is for a node that was away. One that has seen a pass lately knows better.
-  const bool is_noted_as_dead = !slot.port.was_found_dead() && state.silence_confirmed &&
-                                time_.running() - state.responded_at >= wait &&
-                                field::silent_check.in(slot.entry->record).value == state.target_hash;
-  PortWatch::note_checks(slot, has_lasted, is_noted_as_dead);
+bool Checks::is_silent_for_long(const State& state) const {
+  return state.silent_since &&
+         (time_.running() - *state.silent_since >= time_to_spread(state.target) || was_found_dead(state));
+}
+
+/// The note in the record is for a node that was away. One that has seen a pass lately knows better.
+bool Checks::was_found_dead(const State& state) const {
+  if (!state.silent_since || state.was_found_dead) return state.was_found_dead;
+  return state.silence_confirmed && time_.running() - state.responded_at >= time_to_spread(state.target) &&
+         field::silent_check.in(state.slot->entry->record).value == state.target_hash;
 }
 
 Observations Checks::observe(const Slot& slot) const {
   const State& state = state_of(slot);
   const Record& record = slot.entry->record;
   if (std::ranges::any_of(state.ttls, [](const Ttl& ttl) { return ttl.state >= model::CheckState::failing; }))
-    return {Proof::check, Sign::failed};
-  if (is_unreachable(record)) return {Proof::check, awaits_first_check(record) ? Sign::pending : Sign::failed};
-  if (slot.is_overdue())
-    return {Proof::check, slot.port.is_closed() && applies(Guess::silent_check) ? Sign::missing : Sign::late};
-  if (state.in_doubt && state.target.stands_in) return {Proof::check, Sign::late};
-  if (state.target.check.kind == model::CheckKind::unknown) return {Proof::unknown_check, Sign::on_time};
-  return {is_run(state) || !state.ttls.empty() ? Proof::check : Proof::none, Sign::on_time};
+    return {Monitor::check, Condition::failed};
+  if (is_unreachable(record))
+    return {Monitor::check, awaits_first_check(record) ? Condition::pending : Condition::failed};
+  if (is_silent_for_long(state) && applies(Guess::silent_check))
+    return {Monitor::check, Condition::missing, Port::silent, {}, {}, was_found_dead(state)};
+  if (slot.is_overdue() || (state.in_doubt && state.target.stands_in)) return {Monitor::check, Condition::late};
+  if (state.target.check.kind == model::CheckKind::unknown) return {Monitor::unknown_check};
+  return {is_run(state) || !state.ttls.empty() ? Monitor::check : Monitor::none};
 }
 
 std::vector<const Slot*> Checks::timing_out() const {
@@ -326,8 +332,7 @@ std::vector<const Slot*> Checks::timing_out() const {
   std::vector<const Slot*> out;
   for (const auto& [key, state] : last_silent_)
     if (has_confirmed_failure(*state) && state->last.result.is_silence() &&
-        (!state->silent_since || state->slot->port.is_closed() ||
-         time_.running() - *state->silent_since >= long_enough))
+        (!state->silent_since || is_silent_for_long(*state) || time_.running() - *state->silent_since >= long_enough))
       out.push_back(state->slot);
   return out;
 }

@@ -54,7 +54,8 @@ void Checks::written(Slot& slot) {
   const bool in_round = was_run && !state.due;
   if (target != state.target) {
     state.last = {};
-    state.signs_without_contact = 0;
+    state.passes_without_probe = 0;
+    suspects_.forget(slot);
     ports_.forget(slot);
   }
   state.target = std::move(target);
@@ -80,7 +81,6 @@ void Checks::end(Slot& slot) {
   if (place == states_.end()) return;
   if (place->second.silent_since) records_.drop_lease_state(slot);
   schedule(place->first, place->second, std::nullopt);
-  ports_.forget(slot);
   by_slot_.erase(&slot);
   with_timers_.erase(place->first);
   last_silent_.erase(place->first);
@@ -111,7 +111,7 @@ void Checks::receive(const model::Origin& peer, const peer::CheckNotes& message)
         note_report(key, place->second, note.target, peer.node, note.round == peer::direct_report);
     } else if (state != nullptr) {
       set_last(*state, {note.result, time_.wall_ms(), note.node, note.witness});
-      if (note.result.passed() && state->slot->entry->suspicion != Suspicion::hides)
+      if (note.result.passed() && state->slot->entry->succession != Succession::hides)
         end_silence_by_pass(*state, note.node);
       if (note.silent_s == 0) continue;
       // The sender may have just started, or have been cut off from the instance.
@@ -138,7 +138,7 @@ void Checks::pass_time(bool ready) {
   for (std::size_t turns = 0; ready && turns < turns_per_tick_max && rounds_.may_begin(); ++turns) {
     if (due_.empty() || due_.begin()->first > time_.awake()) break;
     auto& [key, state] = *states_.find(due_.begin()->second);
-    const std::uint64_t owner = owner_among(all, *state.slot);
+    const std::uint64_t owner = owner_among(all, state.slot->key_hash);
     const bool doubts_itself = state.silent_since && !state.silence_confirmed;
     if (owner == settings_.origin.node || doubts_itself ||
         std::ranges::count(distant, owner, &model::Origin::node) > 0) {
@@ -194,7 +194,7 @@ void Checks::begin_round(const Key& key, State& state, std::vector<model::Origin
   schedule(key, state, std::nullopt);
   state.began_in_isolation = is_isolated();
   const Record& record = state.slot->entry->record;
-  const bool is_hidden = (is_unreachable(record) && !awaits_first_check(record)) || state.slot->port.is_closed();
+  const bool is_hidden = (is_unreachable(record) && !awaits_first_check(record)) || is_silent_for_long(state);
   if (is_hidden && state.passes == 0 && witnesses.size() > 1)
     witnesses = {witnesses[state.rounds++ % witnesses.size()]};
   const std::uint8_t skipped =
@@ -221,8 +221,8 @@ std::vector<model::Origin> Checks::peers_without_working_link() const {
   return out;
 }
 
-std::uint64_t Checks::owner_among(const std::vector<model::Origin>& peers, const Slot& slot) const {
-  const auto rank = [&](std::uint64_t node) { return XXH3_64bits_withSeed(nullptr, 0, slot.key_hash ^ node); };
+std::uint64_t Checks::owner_among(const std::vector<model::Origin>& peers, std::uint64_t hash) const {
+  const auto rank = [&](std::uint64_t node) { return XXH3_64bits_withSeed(nullptr, 0, hash ^ node); };
   std::uint64_t best = settings_.origin.node;
   for (const model::Origin& peer : peers)
     if (rank(peer.node) > rank(best)) best = peer.node;
@@ -252,13 +252,6 @@ void Checks::hurry(const Slot& slot) {
   State& state = *by_slot_.at(&slot);
   state.is_hurried = !state.due;
   if (state.due) schedule(slot.key(), state, time_.awake());
-}
-
-std::uint32_t Checks::ttl_s(const Slot& slot) const {
-  const State& state = state_of(slot);
-  if (!state.target.stands_in || state.ttls.empty()) return 0;
-  const Monotonic shortest = std::ranges::min(state.ttls, {}, &Ttl::span).span;
-  return static_cast<std::uint32_t>(std::chrono::duration_cast<std::chrono::seconds>(shortest).count());
 }
 
 Monotonic Checks::interval(const Slot& slot) const {

@@ -10,14 +10,12 @@
 #include <utility>
 #include <vector>
 
-#include "server/core/cluster/node_names.hpp"
+#include "server/core/health/census.hpp"
 #include "server/core/health/check_rounds.hpp"
 #include "server/core/health/check_tallies.hpp"
-#include "server/core/health/port_watch.hpp"
 #include "server/core/health/report_paths.hpp"
 #include "server/core/health/verdict.hpp"
 #include "server/core/records/overrides.hpp"
-#include "server/core/records/records.hpp"
 #include "server/core/values/checked_record.hpp"
 #include "server/core/values/command.hpp"
 #include "server/core/values/evidence.hpp"
@@ -33,9 +31,9 @@ namespace muster::core {
 /// * A round passes if any node passes. Two failed rounds in a row make a failure, and two passed ones end it.
 ///   Named checks have their own intervals and thresholds instead: see CheckTallies.
 /// * A refusal or a bad response is recorded: the instance is DOWN.
-/// * Silence makes the lease late at every node, so that Liveness and its floor apply. It is recorded only after
+/// * Silence makes the lease late at every node, so that the census applies. It is recorded only after
 ///   `preserve_max_infrastructure`. Until then, a node that starts is told of it by its peers.
-/// * A pass counts as a failure while a suspicion hides the instance: see Successors.
+/// * A pass counts as a failure while a successor hides the instance: see Successors.
 /// * A failure counts only if a second node confirms it, or if none could. An isolated node blames itself: it takes a
 ///   refusal for silence, and records nothing. But it believes the instance's own answer. And it decides alone if its
 ///   peers have ended, or if the check has passed since it lost them.
@@ -48,20 +46,10 @@ namespace muster::core {
 ///
 /// An instance is removed only if a failing check asks for that. It stays while it is drained, and while this node is
 /// isolated. It stays longer if most checked instances are DOWN.
-class Checks {
+class Checks : NodePart {
  public:
-  /// The references must outlive this object. `settings` may change.
-  Checks(const Settings& settings, const RunningTime& time, const Membership& membership, const NodeNames& names,
-         Outbox& outbox, Records& records, Overrides& overrides, PortWatch& ports)
-      : settings_(settings),
-        time_(time),
-        membership_(membership),
-        names_(names),
-        outbox_(outbox),
-        records_(records),
-        overrides_(overrides),
-        ports_(ports),
-        rounds_(settings, time, membership, outbox) {}
+  Checks(const NodePart& node, Overrides& overrides, Ports& ports, Suspects& suspects, const Census& census)
+      : NodePart(node), overrides_(overrides), ports_(ports), suspects_(suspects), census_(census), rounds_(node) {}
 
   /// Returns why a registration with a check is refused, if it is. `slot` may be null.
   std::optional<Outcome> refusal(const Register& command, const Slot* slot) const;
@@ -86,16 +74,12 @@ class Checks {
 
   // Precondition of the following: the instance is live and checked.
 
-  /// For Liveness: closes the port in Slot::port once the instance has been silent for long enough.
-  void watch(Slot& slot) const;
   /// Runs the check now, if this node owns it.
   void hurry(const Slot& slot);
-  /// Call it after PortWatch::found_dead().
+  /// Call it when silence has hidden the instance while others worked.
   void found_dead(Slot& slot);
-  void set_suspicion(Slot& slot, Suspicion suspicion);
+  void set_succession(Slot& slot, Succession succession);
   Monotonic interval(const Slot& slot) const;
-  /// The shortest TTL of an instance that has no other kind of check; otherwise 0.
-  std::uint32_t ttl_s(const Slot& slot) const;
   /// Whether this node knows of a pass in the time for which the node that made this removal saw only failures, or
   /// since.
   bool passed_before_removal(const Slot& slot, const Version& removal) const;
@@ -110,11 +94,10 @@ class Checks {
   /// Gives the check its whole TTL again, if it has one.
   void restart_ttl(Slot& slot, std::string_view id);
   const LastCheck& last(const Slot& slot) const { return state_of(slot).last; }
-  /// Sets only `proof` and `sign`.
   Observations observe(const Slot& slot) const;
-  /// The node that owns the check, as far as this node knows.
-  std::uint64_t owner(const Slot& slot) const { return owner_among(candidates(), slot); }
 
+  /// Whether this node owns the check with this Slot::key_hash, or other work with this hash, as far as it knows.
+  bool owns(std::uint64_t hash) const { return owner_among(candidates(), hash) == settings_.origin.node; }
   /// The instances whose check has had no response for some time.
   std::vector<const Slot*> timing_out() const;
   std::size_t size() const { return states_.size(); }
@@ -141,13 +124,14 @@ class Checks {
     std::optional<Monotonic> silent_since;
     Monotonic responded_at = never;  ///< the last pass that this node knows of
     bool silence_confirmed = false;  ///< otherwise this node may be blind, and tells no peer of it
+    bool was_found_dead = false;     ///< in this silence
     bool silence_reported = false;   ///< and no pass or recorded failure has followed
     LastCheck last;
     bool is_hurried = false;  ///< the next round follows at once on the one that runs
     unsigned failures = 0;    ///< rounds in a row, at this node
     unsigned passes = 0;
     unsigned rounds = 0;
-    unsigned signs_without_contact = 0;  ///< passes and reports since its port was last known to be reached
+    unsigned passes_without_probe = 0;  ///< passes and reports since its port was last known to be reached
     CheckTallies tallies;
     std::vector<model::CheckState> run_states;  ///< what the last round says of each check that is run
     bool began_in_isolation = false;            ///< the last round did
@@ -173,7 +157,9 @@ class Checks {
   const State& state_of(const Slot& slot) const { return *by_slot_.at(&slot); }
   std::vector<model::Origin> candidates() const;
   std::vector<model::Origin> peers_without_working_link() const;
-  std::uint64_t owner_among(const std::vector<model::Origin>& peers, const Slot& slot) const;
+  std::uint64_t owner_among(const std::vector<model::Origin>& peers, std::uint64_t hash) const;
+  bool is_silent_for_long(const State& state) const;
+  bool was_found_dead(const State& state) const;
   bool is_isolated() const { return membership_.isolated(settings_.peers, time_.running()); }
   void schedule(const Key& key, State& state, std::optional<Monotonic> due);
   Monotonic clock_of_turns(const State& state) const;
@@ -210,14 +196,10 @@ class Checks {
   void note_pass(State& state) const;
   void tell_reports();
 
-  const Settings& settings_;
-  const RunningTime& time_;
-  const Membership& membership_;
-  const NodeNames& names_;
-  Outbox& outbox_;
-  Records& records_;
   Overrides& overrides_;
-  PortWatch& ports_;
+  Ports& ports_;
+  Suspects& suspects_;
+  const Census& census_;
   CheckRounds rounds_;
   std::map<Key, State> states_;
   std::unordered_map<const Slot*, State*> by_slot_;

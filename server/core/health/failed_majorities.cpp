@@ -31,7 +31,7 @@ std::optional<WallMs> recorded_failure_ms(const Record& record, WallMs now_ms) {
 std::optional<WallMs> failure_ms_of_live(const Slot& slot, WallMs now_ms) {
   if (const auto recorded_ms = recorded_failure_ms(slot.entry->record, now_ms)) return recorded_ms;
   if (slot.entry->presumed_dead()) return WallMs{slot.entry->presumed_dead_s} * 1000;
-  if (slot.lateness.doubt() != Doubt::failing || slot.port.state() != Port::refused) return std::nullopt;
+  if (slot.lateness.doubt() != Doubt::failing || slot.port_state() != Port::refused) return std::nullopt;
   return WallMs{slot.lateness.since_s()} * 1000;
 }
 
@@ -49,10 +49,10 @@ struct Evacuation {
   std::size_t drained = 0;
   bool is_whole = false;  ///< each instance that is UP has started since the last drain
 
-  static Evacuation of(const Catalog& catalog, const Service& service) {
+  static Evacuation of(const Catalog& catalog_, const Service& service) {
     Evacuation out;
     WallMs last_drain_ms = 0, first_up_ms = std::numeric_limits<WallMs>::max();
-    for (const Slot* slot : catalog.live_slots_of(service)) {
+    for (const Slot* slot : catalog_.live_slots_of(service)) {
       const Entry& entry = *slot->entry;
       const auto& drain = entry.record.override_;
       if (entry.standing.rank != Rank::own) continue;
@@ -95,7 +95,7 @@ class WorkingTimes {
 FailedMajorities::Size FailedMajorities::size_of(const Service& service) const {
   const WallMs now_ms = time_.wall_ms();
   WorkingTimes times;
-  for (const Slot* slot : records_.catalog().live_slots_of(service)) {
+  for (const Slot* slot : catalog_.live_slots_of(service)) {
     if (slot->entry->standing.rank != Rank::own) continue;
     const auto failed_ms = failure_ms_of_live(*slot, now_ms);
     if (failed_ms ? now_ms - *failed_ms < failure_memory_ms : slot->entry->visible == Status::up)
@@ -121,20 +121,19 @@ FailedMajorities::Size FailedMajorities::size_of(const Service& service) const {
 void FailedMajorities::pass_time() {
   if (time_.running() < next_review_) return;
   next_review_ = time_.running() + majority_review_period;
-  const Catalog& catalog = records_.catalog();
   std::map<std::string, Size> sizes;
-  for (const Service* service : catalog.services_with_reserves()) {
+  for (const Service* service : catalog_.services_with_reserves()) {
     const std::string& name = *service->name;
     std::size_t working = service->supply.own_up;
     for (const auto& [id, state] : service->lease_states) {
-      const Slot& slot = *catalog.find(name, id);
+      const Slot& slot = *catalog_.find(name, id);
       const bool counts_as_up = slot.entry->standing.rank == Rank::own && slot.entry->visible == Status::up;
       if (counts_as_up && failure_ms_of_live(slot, time_.wall_ms())) --working;
     }
     const std::size_t failed_at_most = service->supply.own - working + tombstones_.count(name);
     Size size = failed_at_most > working ? size_of(*service) : Size{};
     if (service->supply.own > 2 * working) {
-      const Evacuation evacuation = Evacuation::of(catalog, *service);
+      const Evacuation evacuation = Evacuation::of(catalog_, *service);
       if (evacuation.is_whole || sizes_.contains(name))
         size.instances = std::max(size.instances, working + evacuation.drained);
     }

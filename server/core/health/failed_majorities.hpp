@@ -4,7 +4,7 @@
 #include <map>
 #include <string>
 
-#include "server/core/records/records.hpp"
+#include "server/core/health/node_part.hpp"
 #include "server/core/records/tombstones.hpp"
 
 namespace muster::core {
@@ -18,11 +18,9 @@ namespace muster::core {
 ///
 /// A service that is scaled down by killing its processes looks the same. So a failure counts for a day while its
 /// instance is listed, and for about an hour after its eviction.
-class FailedMajorities {
+class FailedMajorities : NodePart {
  public:
-  /// The references must outlive this object.
-  FailedMajorities(const RunningTime& time, Records& records, const Tombstones& tombstones)
-      : time_(time), records_(records), tombstones_(tombstones) {}
+  FailedMajorities(const NodePart& node, const Tombstones& tombstones) : NodePart(node), tombstones_(tombstones) {}
 
   void pass_time();
 
@@ -34,8 +32,6 @@ class FailedMajorities {
 
   Size size_of(const Service& service) const;
 
-  const RunningTime& time_;
-  Records& records_;
   const Tombstones& tombstones_;
   std::map<std::string, Size> sizes_;  ///< of the services in which most had failed at the last review
   Monotonic next_review_{0};

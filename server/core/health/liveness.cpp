@@ -2,28 +2,27 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdint>
-#include <map>
 #include <string_view>
 #include <utility>
-#include <vector>
+
+#include <boost/unordered/unordered_flat_map.hpp>
 
 #include "server/core/base/guesses.hpp"
+#include "server/core/health/connections.hpp"
 
 namespace muster::core {
 namespace {
 
-/// The time between two reviews. It grows with the number of overdue leases, so that they take a small share of a core.
-constexpr Monotonic review_pause_min{200'000}, review_pause_per_lease{10};
-/// A client needs this long after an interval to give up a silent node, and to renew at another.
-constexpr std::chrono::seconds failover_time{7};
-/// An instance that lives has responded to a new probe or check by then, and all nodes know it.
-constexpr Monotonic second_look{1'500'000};
+using namespace std::chrono_literals;
 
-/// An instance that only SilentHosts hides must be judged as if it were still UP.
-bool is_hidden_for_lateness(const Slot& slot) {
-  return slot.entry->presumed_dead() && slot.lateness.hides();
-}
+/// The pause after a review grows with its size, so that reviews take a small share of a core.
+constexpr Monotonic review_pause_per_instance = 20us;
+/// A client needs this long after an interval to give up a silent node, and to renew at another.
+constexpr std::chrono::seconds failover_time = 7s;
+/// Leases that fail together become late within one interval, and have had their probes this much later.
+constexpr Monotonic time_to_probe = 1500ms;
+/// An unchecked instance is overdue after this much silence. All hosts that fell silent with it are suspects by then.
+constexpr Monotonic unchecked_silence_max = 15s;
 
 Doubt doubt_after(const Verdict& verdict) {
   if (verdict.hidden || verdict.evidence == Evidence::service_short || verdict.evidence == Evidence::check_short)
@@ -31,26 +30,42 @@ Doubt doubt_after(const Verdict& verdict) {
   return verdict.evidence == Evidence::not_probed ? Doubt::unknown : Doubt::none;
 }
 
+bool is_own_beside_reserve(const Slot& slot) {
+  return slot.service->standings && slot.entry->standing.rank == Rank::own;
+}
+
 }  // namespace
 
+// --- observations
+
 Observations Liveness::observe(const Slot& slot) const {
-  Observations out = is_checked(slot.entry->record) ? checks_.observe(slot) : observe_lease(slot);
-  out.port = slot.port.state();
-  out.suspicion = slot.lease_is_succeeded ? Suspicion::hides : slot.entry->suspicion;
-  out.is_on_silent_host = slot.port.is_on_silent_host();
-  out.was_found_dead = slot.port.was_found_dead();
-  if (out.sign == Sign::missing && !settings_.self_preservation.enabled) out.sign = Sign::late;
+  const Succession succession = slot.lease_is_succeeded ? Succession::hides : slot.entry->succession;
+  const bool was_found_dead = slot.findings.was_found_dead();
+  const Monotonic silence = suspects_.silence_of_unchecked(slot);
+  if (silence >= unchecked_silence_max || (silence > 0s && was_found_dead)) {
+    const Condition condition = silence >= census_.failing_open_max() ? Condition::failed : Condition::missing;
+    return {.monitor = Monitor::none, .condition = condition, .port = Port::silent, .was_found_dead = was_found_dead};
+  }
+  Observations out = is_checked(slot.entry->record)
+                         ? checks_.observe(slot)
+                         : Observations{.condition = condition_of_lease(slot),
+                                        .port = slot.port_state(),
+                                        .was_found_dead = was_found_dead && slot.is_overdue(),
+                                        .misses_heartbeat = is_heartbeat_known_to_miss(slot)};
+  out.succession = succession;
+  // Without self-preservation, an instance that is missing is evicted or recorded as failed.
+  if (out.condition == Condition::missing && !settings_.self_preservation.enabled) out.condition = Condition::late;
   return out;
 }
 
-Observations Liveness::observe_lease(const Slot& slot) const {
-  if (is_unreachable(slot.entry->record)) return {.sign = Sign::failed};
-  if (!slot.is_overdue()) return {.sign = Sign::on_time};
-  if (is_missing(slot) && applies(Guess::closed_port)) return {.sign = Sign::missing};
-  if (slot.lease_state() == LeaseState::preserved && slot.port.state() == Port::unknown && !applies(Guess::unprobed))
-    return {.sign = Sign::missing};
-  const bool is_in_grace = slot.lease.had_grace() && slot.port.state() == Port::open;
-  return {.sign = slot.lease_state() == LeaseState::late && !is_in_grace ? Sign::late : Sign::expired};
+Condition Liveness::condition_of_lease(const Slot& slot) const {
+  if (is_unreachable(slot.entry->record)) return Condition::failed;
+  if (!slot.is_overdue()) return Condition::on_time;
+  if (is_missing(slot) && applies(Guess::closed_port)) return Condition::missing;
+  if (slot.lease_state() == LeaseState::preserved && slot.port_state() == Port::unknown && !applies(Guess::unprobed))
+    return Condition::missing;
+  const bool is_in_grace = slot.lease.had_grace() && slot.port_state() == Port::open;
+  return slot.lease_state() == LeaseState::late && !is_in_grace ? Condition::late : Condition::expired;
 }
 
 Monotonic Liveness::unheard_for(const Slot& slot) const {
@@ -60,156 +75,162 @@ Monotonic Liveness::unheard_for(const Slot& slot) const {
 /// Whether the port is closed, and the lease has run out. If the port refuses and no home node can find the crash, a
 /// late renewal is enough.
 bool Liveness::is_missing(const Slot& slot) const {
-  if (!slot.port.is_closed() || !settings_.crash_detection.enabled) return false;
-  if (slot.lease_has_run_out() || slot.port.was_found_dead() || is_hidden_for_lateness(slot)) return true;
-  const bool refused = slot.port.state() == Port::refused;
+  if (!is_closed(slot.port_state()) || !settings_.crash_detection.enabled) return false;
+  if (slot.lease_has_run_out() || slot.findings.was_found_dead() || slot.evidence == Evidence::port_closed) return true;
+  const bool refused = slot.port_state() == Port::refused;
   if (leases_.is_home(slot)) {
-    const bool has_no_witness = settings_.peers > 0 && !membership_.any_linked();
-    return refused && has_no_witness && time_.running() >= leases_.late_at(slot);
+    const bool has_no_peer = settings_.peers > 0 && !membership_.any_linked();
+    return refused && has_no_peer && time_.running() >= leases_.late_at(slot);
   }
   const model::LeaseTerms& lease = slot.entry->record.registration->lease;
   const std::chrono::seconds interval(lease.interval_s), duration(lease.duration_s);
   return unheard_for(slot) >= (refused ? late_after(lease) : Monotonic(std::max(duration, interval + failover_time)));
 }
 
-/// Whether the port refuses, and the lease is late at a home node that no longer exists, as after a restart or a
-/// restore. That node would have reported a crash, which hides an instance even if its service fails open.
-bool Liveness::has_crashed_without_home(const Slot& slot) const {
-  if (slot.port.state() != Port::refused || leases_.is_home(slot) || slot.scopes.home == nullptr) return false;
-  const bool would_hear_heartbeats = settings_.peers == 0 || (membership_.any_linked() && !slot.scopes.home->silent);
-  return would_hear_heartbeats && unheard_for(slot) >= late_after(slot.entry->record.registration->lease) &&
-         applies(Guess::refusal_without_home);
+/// A node knows that if it is the home, or if the home node no longer exists, as after a restart or a restore.
+bool Liveness::is_heartbeat_known_to_miss(const Slot& slot) const {
+  if (!slot.is_overdue() || (settings_.peers > 0 && !membership_.any_linked())) return false;
+  const bool has_no_home = slot.scopes.home != nullptr && (settings_.peers == 0 || !slot.scopes.home->silent);
+  return (leases_.is_home(slot) || has_no_home) &&
+         unheard_for(slot) >= late_after(slot.entry->record.registration->lease);
 }
 
-Liveness::Census Liveness::census_of(std::span<Slot* const> overdue, std::size_t all) const {
-  Census out{.all = all};
-  for (const Slot* slot : overdue) {
-    if (!slot->would_be_up() || slot->port_speaks_for_it() || is_doubted_reserve_in_use(*slot->entry)) continue;
-    if (slot->port.was_found_dead() || slot->lease_is_succeeded)
-      --out.all;
-    else if (ports_.awaits_first_result(*slot))
-      ++out.undecided;
-    else
-      ++out.failing;
+Examined Liveness::examine(Slot& slot) {
+  const bool has_lease = !is_checked(slot.entry->record);
+  if (has_lease) successors_.judge_lease(slot);
+  Examined out{&slot, observe(slot), suspects_.status(slot)};
+  out.interval =
+      has_lease ? std::chrono::seconds(slot.entry->record.registration->lease.interval_s) : checks_.interval(slot);
+  out.is_overdue = slot.is_overdue() || (out.seen.monitor == Monitor::none && out.seen.condition >= Condition::missing);
+  return out;
+}
+
+std::vector<std::vector<Examined>> Liveness::examine_by_service() {
+  for (Slot* slot : catalog_.overdue())
+    if (!is_checked(slot->entry->record)) suspects_.signal_overdue(*slot);
+  std::vector<Slot*> slots = suspects_.review();
+  std::erase_if(slots, std::mem_fn(&Slot::is_overdue));
+  slots.append_range(catalog_.overdue());
+  next_review_ = time_.awake() + review_pause_per_instance * std::ssize(slots);
+  show_cleared();
+
+  std::vector<std::vector<Examined>> out;
+  boost::unordered_flat_map<const Service*, std::size_t> places;
+  for (Slot* slot : slots) {
+    const auto [place, is_new] = places.try_emplace(slot->service, out.size());
+    (is_new ? out.emplace_back() : out[place->second]).push_back(examine(*slot));
   }
   return out;
 }
 
-/// How a present or recent shortage makes a service fail open.
-FailOpen Liveness::fail_open_after(const Shortage& shortage, const Census& now, Monotonic interval) const {
-  const Monotonic ago = time_.running() - shortage.at;
-  if (ago <= second_look) return shortage.none_served ? FailOpen::none_serves : FailOpen::too_many_fail;
-  return now.failing < shortage.failing && ago <= 2 * interval ? FailOpen::too_many_fail : FailOpen::no;
-}
+// --- verdicts
 
 void Liveness::review() {
-  const SelfPreservationSettings& rules = settings_.self_preservation;
-  const Catalog& catalog = records_.catalog();
-  const std::vector<Slot*> overdue = catalog.overdue_by_service();
-  const Monotonic now = time_.running();
-  next_review_ = now + std::max(review_pause_min, review_pause_per_lease * static_cast<int>(overdue.size()));
-  for (Slot* slot : overdue) watch(*slot, /*at_once=*/false);
-  const Census registry = census_of(overdue, catalog.up() + catalog.presumed_dead());
-  if (rules.is_below_floor(registry.failing, registry.all))
-    registry_shortage_ = {now, static_cast<std::uint32_t>(registry.failing)};
-  for (auto first = overdue.begin(); first != overdue.end();) {
-    const auto end = first + static_cast<std::ptrdiff_t>((*first)->service->lease_states.size());
-    review_service({first, end}, registry);
-    first = end;
+  std::vector<std::vector<Examined>> services = examine_by_service();
+  census_.count_registry(services);
+  SilentByService silent;
+  for (std::vector<Examined>& instances : services) {
+    const Census::OfService service = census_.count_service(instances);
+    for (Examined& instance : instances) {
+      Slot& slot = *instance.slot;
+      if (service.has_improved && slot.is_overdue())
+        instance.seen.monitor == Monitor::lease ? suspects_.signal_overdue(slot, /*at_once=*/true)
+                                                : checks_.hurry(slot);
+      const Surroundings around = census_.surroundings(instance, service);
+      instance.seen.finding = suspects_.finding(slot, around, service.sampled);
+      apply(instance, verdict_on(instance.seen, around));
+      const bool is_silent = slot.lateness.doubt() == Doubt::failing && instance.seen.port == Port::silent;
+      if (is_silent && slot.would_be_up() && is_own_beside_reserve(slot)) ++silent[*slot.service->name];
+    }
   }
-  partial_outages_.review();
-  last_review_ = now;
+  tell_reserves(std::move(silent));
 }
 
-void Liveness::review_service(std::span<Slot* const> overdue, const Census& registry) {
-  const SelfPreservationSettings& rules = settings_.self_preservation;
-  Service& service = *overdue.front()->service;
-  // A reserve that may not work is no reason to hide the others. One that works makes it needless to fail open.
-  const std::size_t doubted_reserves = service.standings ? service.standings->doubted_reserves_in_use() : 0;
-  const bool has_sound_reserve = service.standings && service.standings->has_sound_reserve_in_use();
-  const Census census = census_of(overdue, service.up() + service.presumed_dead - doubted_reserves);
-  const Shortage before = service.shortage;
-  const bool none_serves = census.failing == census.all;
-  const bool is_short = none_serves || rules.is_below_floor(census.failing, census.all);
-  const bool has_improved = before.at == last_review_ && (!is_short || (before.none_served && !none_serves));
-  const bool awaits_second_look = before.none_served && time_.running() - before.at <= second_look;
-  if (none_serves || (is_short && !awaits_second_look))
-    service.shortage = {time_.running(), static_cast<std::uint32_t>(census.failing), none_serves};
-  // One late renewal must not bring back the dead. But until its probe has a result, nobody else is presumed dead.
-  const std::size_t at_most = census.failing + census.undecided;
-  const bool may_be_short = at_most == census.all || rules.is_below_floor(at_most, census.all) ||
-                            rules.is_below_floor(registry.failing + registry.undecided, registry.all);
-  for (Slot* slot : overdue) {
-    const Monotonic interval = watch(*slot, has_improved);
-    FailOpen fail_open = std::max(fail_open_after(service.shortage, census, interval),
-                                  fail_open_after(registry_shortage_, registry, interval));
-    if (may_be_short && !is_hidden_for_lateness(*slot)) fail_open = std::max(fail_open, FailOpen::too_many_fail);
-    if (has_sound_reserve && slot->entry->standing.rank == Rank::own) fail_open = FailOpen::no;
-    if (fail_open != FailOpen::no && has_crashed_without_home(*slot)) fail_open = FailOpen::no;
-    apply(*slot, rules.floor_percent == 100 ? FailOpen::always : fail_open, interval);
+void Liveness::show_cleared() {
+  for (const std::uint64_t key_hash : suspects_.take_cleared()) {
+    Slot* slot = catalog_.find_live(key_hash);
+    if (slot == nullptr) continue;
+    if (!slot->is_overdue())
+      records_.set_verdict(*slot, std::nullopt, /*is_hidden=*/false, Doubt::none, Circumstance::none);
+    else if (is_checked(slot->entry->record) && !suspects_.has(*slot))
+      checks_.hurry(*slot);  // a check that has timed out counts against the instance until it passes
   }
 }
 
-/// The next review() judges those that are overdue, since that depends on their neighbours.
-void Liveness::judge(std::span<Slot* const> slots) {
-  for (Slot* slot : slots)
-    if (!slot->is_overdue()) apply(*slot, FailOpen::no, Monotonic{0});
+void Liveness::apply(const Examined& instance, const Verdict& verdict) {
+  Slot& slot = *instance.slot;
+  const Observations& seen = instance.seen;
+  if (verdict.evidence == Evidence::crashed && seen.condition != Condition::failed)
+    return record_crash(slot, seen.finding);
+  const bool is_hidden = slot.would_be_up() && verdict.hidden;
+  records_.set_verdict(slot, verdict.evidence, is_hidden, instance.is_overdue ? doubt_after(verdict) : Doubt::none,
+                       is_hidden ? Circumstance::none : why_shown(instance));
+  suspects_.note_verdict(slot, verdict);
+
+  const bool is_hidden_as_missing = is_hidden && seen.condition == Condition::missing &&
+                                    (verdict.evidence != Evidence::host_silent || seen.monitor == Monitor::none);
+  if (!is_hidden_as_missing || seen.was_found_dead) return;
+  const bool may_fail_with_others = seen.monitor == Monitor::lease && !slot.lease_has_run_out() &&
+                                    unheard_for(slot) < instance.interval * 5 / 2 + time_to_probe;
+  if (may_fail_with_others || !applies(Guess::hidden_earlier)) return;
+  seen.monitor == Monitor::check ? checks_.found_dead(slot) : suspects_.note_death(slot);
 }
 
-/// Keeps Slot::port up to date. Returns the interval at which the instance should give a sign of life.
-Monotonic Liveness::watch(Slot& slot, bool at_once) {
-  if (is_checked(slot.entry->record)) {
-    at_once ? checks_.hurry(slot) : checks_.watch(slot);
-    return checks_.interval(slot);
-  }
-  if (settings_.self_preservation.enabled) ports_.watch(slot);
-  if (at_once) ports_.probe_by(slot, time_.running());
-  return std::chrono::seconds(slot.entry->record.registration->lease.interval_s);
+Circumstance Liveness::why_shown(const Examined& instance) const {
+  const Observations& seen = instance.seen;
+  if (seen.condition == Condition::missing) return Circumstance::fails_open;
+  if (!instance.slot->entry->had_silent_host)
+    return seen.condition == Condition::on_time || seen.port == Port::open ? Circumstance::none
+                                                                           : Circumstance::judged_anew;
+  if (!instance.probes.is_failing) return Circumstance::none;
+  return suspects_.finds_dead_hosts() ? Circumstance::fails_open : Circumstance::judged_anew;
 }
 
-void Liveness::apply(Slot& slot, FailOpen fail_open, Monotonic interval) {
-  if (!is_checked(slot.entry->record)) successors_.judge_lease(slot);
-  const Observations seen = observe(slot);
-  const Verdict verdict = verdict_on(seen, fail_open);
-  const bool hidden = slot.would_be_up() && verdict.hidden;
-  const Doubt doubt = slot.is_overdue() ? doubt_after(verdict) : Doubt::none;
-  const bool is_doubt_new = slot.lateness.doubt() != doubt;
-  Catalog::set_doubt(slot, doubt);
-  Catalog::set_hides(slot, hidden && verdict.evidence != Evidence::host_silent);
-  Circumstance circumstance = Circumstance::none;
-  if (!hidden && seen.sign != Sign::on_time && seen.port != Port::open)
-    circumstance = seen.sign == Sign::missing ? Circumstance::fails_open : Circumstance::judged_anew;
-  if (!hidden && slot.entry->had_silent_host && seen.sign != Sign::missing)
-    circumstance = why_shown_after_silence(slot);
-  records_.presume_dead(slot, hidden, circumstance);
-  if (is_doubt_new) records_.show_doubt(slot);
-  if (!slot.lateness.hides() || seen.was_found_dead || seen.sign != Sign::missing) return;
-  // Leases that fail together become late within one interval. Until then it is open whether this one failed alone.
-  if (seen.proof == Proof::lease && !slot.lease_has_run_out() && unheard_for(slot) < interval * 5 / 2 + second_look)
-    return;
-  if (!applies(Guess::hidden_earlier)) return;
-  ports_.found_dead(slot);
-  if (seen.proof != Proof::lease) checks_.found_dead(slot);
+void Liveness::record_crash(Slot& slot, Finding finding) {
+  std::string reason = finding == Finding::refused
+                           ? suspects_.reason_of_crash(slot, names_)
+                           : "it has ended its connection to " + names_.name(settings_.origin.node) +
+                                 ", has not returned within " + std::to_string(Connections::time_to_return.count()) +
+                                 " s, and no probe has found its port open";
+  Record record = slot.entry->record;
+  set_unreachable(record, records_.next_version(record), std::move(reason));
+  if (override_value(record) == Status::up) record = records_.edited(record, std::mem_fn(&Draft::uncover_crash));
+  records_.modify(slot, std::move(record), Cause::unreachable);
+  overrides_.update(slot);
+  leases_.recall_failure(slot);
+  ports_.crashed(slot);
+  suspects_.forget(slot);
+  ++crashes_;
 }
 
-/// If the port is still suspected, its host has not answered: the rule was turned off, or too many others are silent.
-Circumstance Liveness::why_shown_after_silence(const Slot& slot) const {
-  if (!slot.port.is_suspected()) return Circumstance::none;
-  const bool is_rule_off = !settings_.crash_detection.enabled || settings_.crash_detection.silence.count() == 0;
-  return is_rule_off ? Circumstance::judged_anew : Circumstance::fails_open;
+/// If most of a service's own instances are silent, it would fail open and list them, although its reserve may be known
+/// to work. With this count, Standings calls in the reserve, and the census then lets the silent ones be hidden.
+void Liveness::tell_reserves(SilentByService silent) {
+  if (catalog_.reserves() == 0) return silent_.clear();
+  // After a while, the nodes record a check that times out as failed.
+  for (const Slot* slot : checks_.timing_out())
+    if (is_unreachable(slot->entry->record) && !awaits_first_check(slot->entry->record) && is_own_beside_reserve(*slot))
+      ++silent[*slot->service->name];
+  std::erase_if(silent, [this](const auto& item) { return !census_.are_many(item.second); });
+  for (const auto& [service, before] : silent_)
+    if (!silent.contains(service)) records_.set_silent_own(service, 0);
+  for (const auto& [service, now] : silent) records_.set_silent_own(service, now);
+  silent_ = std::move(silent);
 }
+
+// --- for operators
 
 Evidence Liveness::evidence_for(const Slot& slot) const {
-  // The last review has decided whether the instance is spared.
-  const bool is_spared = slot.entry->is_up_or_idle() || (slot.port.is_on_silent_host() && !slot.lateness.hides());
-  return verdict_on(observe(slot), is_spared ? FailOpen::always : FailOpen::no).evidence;
+  const Observations seen = observe(slot);
+  const bool is_recorded = is_unreachable(slot.entry->record) || seen.monitor != Monitor::none;
+  if (slot.evidence && !(seen.condition == Condition::failed && is_recorded)) return *slot.evidence;
+  return verdict_on(seen, {}).evidence;
 }
 
 TroubledServices Liveness::troubled_services() const {
   struct Counts {
     std::size_t timing_out = 0, silent = 0;
   };
-  const Catalog& catalog = records_.catalog();
   std::map<std::string_view, Counts> services;
   for (const Slot* slot : checks_.timing_out()) {
     if (slot->entry->standing.rank != Rank::own) continue;
@@ -217,12 +238,12 @@ TroubledServices Liveness::troubled_services() const {
     if (slot->entry->visible == Status::up) ++counts.timing_out;
     if (is_unreachable(slot->entry->record)) ++counts.silent;
   }
-  for (const Slot* slot : catalog.overdue())
-    if (slot->entry->presumed_dead() && slot->port.state() == Port::silent && slot->entry->standing.rank == Rank::own)
+  for (const Slot* slot : catalog_.overdue())
+    if (slot->entry->presumed_dead() && slot->entry->standing.rank == Rank::own && observe(*slot).port == Port::silent)
       ++services[*slot->service->name].silent;
   TroubledServices out;
   for (const auto& [name, counts] : services) {
-    const std::size_t up = catalog.find_service(name)->supply.own_up;
+    const std::size_t up = catalog_.find_service(name)->supply.own_up;
     if (counts.timing_out * 2 > up) out.checks_time_out.emplace_back(name);
     if (up > 0 && counts.silent > up) out.mostly_silent.emplace_back(name);
   }

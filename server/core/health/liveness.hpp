@@ -1,87 +1,79 @@
 #pragma once
 
 #include <cstddef>
-#include <span>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
 
+#include "server/core/health/census.hpp"
 #include "server/core/health/checks.hpp"
-#include "server/core/health/partial_outages.hpp"
-#include "server/core/health/port_watch.hpp"
 #include "server/core/health/successors.hpp"
-#include "server/core/health/verdict.hpp"
-#include "server/core/leases/leases.hpp"
-#include "server/core/values/evidence.hpp"
 
 namespace muster::core {
 
-/// Applies verdict_on() to the instances whose lease is overdue, or whose check gets no response, or whose
-/// host is silent. Leases and SelfPreservation decide the other question: whether a record is kept.
+/// Hides and shows instances. A *review* takes those that are overdue or suspects, and does three things: it collects
+/// the Observations of each, asks the Census about the others, and carries out what verdict_on() decides. Leases and
+/// SelfPreservation decide the other question: whether a record is kept.
 ///
-/// A service fails open if none of its instances serves. It also does so if at least `failing_min` fail together, and
-/// less than `floor_percent` serve, of the service or of the whole registry. When that ends, all are probed again
-/// before any is hidden. If some have returned, the rest get two more intervals, so that the first do not get all
-/// calls.
-///
-/// An instance that this class hides is *presumed dead*. Each node decides that for itself, so a healed split has
-/// nothing to undo.
-class Liveness {
+/// * **A crash is written to the record,** so it holds at all nodes. Only a renewal or a registration ends it. An open
+///   port does not, since another program may have taken it.
+/// * **In all other cases the instance is *presumed dead*.** Each node decides that for itself, so a healed split has
+///   nothing to undo. Leases go on as if nothing had happened.
+/// * An overdue instance that was hidden while others worked has been *found dead*. It no longer counts in the census,
+///   and stays hidden when its service fails open.
+class Liveness : NodePart {
  public:
-  /// The references must outlive this object. `settings` may change.
-  Liveness(const Settings& settings, const RunningTime& time, const Membership& membership, Records& records,
-           Leases& leases, PortWatch& ports, Checks& checks, Successors& successors)
-      : settings_(settings),
-        time_(time),
-        membership_(membership),
-        records_(records),
+  Liveness(const NodePart& node, Leases& leases, Overrides& overrides, Ports& ports, Suspects& suspects, Census& census,
+           Checks& checks, Successors& successors)
+      : NodePart(node),
         leases_(leases),
+        overrides_(overrides),
         ports_(ports),
+        suspects_(suspects),
+        census_(census),
         checks_(checks),
         successors_(successors) {}
 
-  void pass_time() {
-    if (time_.running() >= next_review_) review();
+  /// Does nothing if the last review was too recent for its size.
+  void review_soon() {
+    if (time_.awake() >= next_review_) review();
   }
-  /// Applies the rule to all overdue leases, and has their ports probed.
   void review();
-  /// Applies it to instances that SilentHosts has hidden or shown.
-  void judge(std::span<Slot* const> slots);
 
-  /// The row of the rule that applies to a live instance.
+  /// The row of the verdict's table that applies to a live instance.
   Evidence evidence_for(const Slot& slot) const;
   /// Sets only `checks_time_out` and `mostly_silent`.
   TroubledServices troubled_services() const;
+  /// The crashes that this node has recorded since its start.
+  std::uint64_t crashes() const { return crashes_; }
 
  private:
-  /// Counts the instances that are UP or presumed dead, without those that were found dead earlier.
-  struct Census {
-    std::size_t all = 0;
-    std::size_t failing = 0;
-    std::size_t undecided = 0;  ///< overdue, but the first probes have no result yet
-  };
+  using SilentByService = std::map<std::string, std::size_t>;
 
+  std::vector<std::vector<Examined>> examine_by_service();
+  void show_cleared();
+  Examined examine(Slot& slot);
   Observations observe(const Slot& slot) const;
-  Observations observe_lease(const Slot& slot) const;
+  Condition condition_of_lease(const Slot& slot) const;
   Monotonic unheard_for(const Slot& slot) const;
   bool is_missing(const Slot& slot) const;
-  bool has_crashed_without_home(const Slot& slot) const;
-  Census census_of(std::span<Slot* const> overdue, std::size_t all) const;
-  FailOpen fail_open_after(const Shortage& shortage, const Census& now, Monotonic interval) const;
-  void review_service(std::span<Slot* const> overdue, const Census& registry);
-  Monotonic watch(Slot& slot, bool at_once);
-  Circumstance why_shown_after_silence(const Slot& slot) const;
-  void apply(Slot& slot, FailOpen fail_open, Monotonic interval);
+  bool is_heartbeat_known_to_miss(const Slot& slot) const;
+  void apply(const Examined& instance, const Verdict& verdict);
+  Circumstance why_shown(const Examined& instance) const;
+  void record_crash(Slot& slot, Finding finding);
+  void tell_reserves(SilentByService silent);
 
-  const Settings& settings_;
-  const RunningTime& time_;
-  const Membership& membership_;
-  Records& records_;
   Leases& leases_;
-  PortWatch& ports_;
+  Overrides& overrides_;
+  Ports& ports_;
+  Suspects& suspects_;
+  Census& census_;
   Checks& checks_;
   Successors& successors_;
-  PartialOutages partial_outages_{settings_, records_, checks_};
-  Shortage registry_shortage_;
-  Monotonic last_review_{0};
-  Monotonic next_review_{0};
+  SilentByService silent_;    ///< at the last review
+  Monotonic next_review_{0};  ///< awake time
+  std::uint64_t crashes_ = 0;
 };
 
 }  // namespace muster::core

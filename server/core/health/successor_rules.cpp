@@ -100,7 +100,7 @@ const Slot* find_successor(const PortIndex& ports, const Slot& slot) {
 
 Failure new_failure_of(const PortIndex& ports, const Slot& slot) {
   const Record& record = slot.entry->record;
-  // The restart of a successor must not end the suspicion.
+  // The restart of a successor must not end the succession.
   if (const auto earlier = last_failure(record); earlier && find_successor(ports, slot) != nullptr)
     return {.began_ms = earlier->began_ms};
   // The failure began at some time after the last pass. A neighbour that has been UP since then was there before it.

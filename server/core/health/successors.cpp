@@ -13,30 +13,29 @@ namespace muster::core {
 namespace {
 
 // These keep the work within a small share of a core.
-constexpr Monotonic pause_per_unheard_lease{5}, pause_per_suspected_instance{50};
+constexpr Monotonic pause_per_unheard_lease{5}, pause_per_succeeded_instance{50};
 constexpr std::size_t examined_per_tick_max = 2'000;
 
 }  // namespace
 
 void Successors::pass_time() {
-  const Catalog& catalog = records_.catalog();
   for (std::size_t examined = 0; examined < examined_per_tick_max; ++examined) {
     const auto endpoint = records_.take_changed_endpoint();
     if (!endpoint) break;
-    const std::vector<Slot*> slots = catalog.ports().at(*endpoint);
+    const std::vector<Slot*> slots = catalog_.ports().at(*endpoint);
     examine(slots);
     examined += slots.size();
   }
   if (time_.running() < next_review_) return;
   next_review_ = time_.running() + pause_per_unheard_lease * static_cast<int>(unheard_.size());
   for (auto place = unheard_.begin(); place != unheard_.end();) {
-    Slot* slot = catalog.find_live(place->first);
+    Slot* slot = catalog_.find_live(place->first);
     place = slot != nullptr && review_lease(*slot, place->second) ? std::next(place) : unheard_.erase(place);
   }
-  for (auto place = suspected_.begin(); place != suspected_.end();) {
-    review_suspected(place->second);
-    next_review_ += pause_per_suspected_instance * static_cast<int>(place->second.size());
-    place = place->second.empty() ? suspected_.erase(place) : std::next(place);
+  for (auto place = succeeded_.begin(); place != succeeded_.end();) {
+    review_succeeded(place->second);
+    next_review_ += pause_per_succeeded_instance * static_cast<int>(place->second.size());
+    place = place->second.empty() ? succeeded_.erase(place) : std::next(place);
   }
 }
 
@@ -51,8 +50,8 @@ void Successors::examine(const std::vector<Slot*>& at_one_port) {
     const auto failure = last_failure(record);
     if (is_checked(record)) {
       const bool may_have_successor = failure && newest_ms >= failure->began_ms;
-      if (const Slot* successor = may_have_successor ? find_successor(records_.catalog().ports(), *slot) : nullptr)
-        suspected_[*slot->service->name][slot->key_hash] = successor->key_hash;
+      if (const Slot* successor = may_have_successor ? find_successor(catalog_.ports(), *slot) : nullptr)
+        succeeded_[*slot->service->name][slot->key_hash] = successor->key_hash;
     } else if (const bool has_newcomer = has_own_address(record) && newest_ms > last_heard_ms(record);
                has_newcomer || failure) {
       await_heartbeat(*slot, has_newcomer ? newest_ms : 0, failure ? failure->began_ms : 0);
@@ -86,7 +85,8 @@ bool Successors::review_lease(Slot& slot, const Unheard& unheard) {
         slot, [&](Record& changed, const Version& version) { set_heard(changed, unheard.since_ms, version); });
     return false;
   }
-  slot.lease_is_succeeded ? leases_.recall_failure(slot) : judge_lease(slot);
+  if (slot.lease_is_succeeded && !leases_.is_home(slot)) leases_.recall_failure(slot);
+  judge_lease(slot);
   return true;
 }
 
@@ -107,7 +107,7 @@ void Successors::judge_lease(Slot& slot) {
     });
   };
   if (!slot.lease_has_failed && !would_hear_heartbeats(slot)) {
-    if (slot.port.is_at_own_address() && (slot.port.is_closed() || slot.port.was_found_dead()))
+    if (slot.port.is_at_own_address() && (is_closed(slot.port_state()) || slot.findings.was_found_dead()))
       note({.began_ms = std::max(time_.wall_ms(), last_heard_ms(slot.entry->record) + 1)});
     return;
   }
@@ -130,54 +130,54 @@ bool Successors::would_hear_heartbeats(const Slot& slot) const {
 
 // --- checks
 
-void Successors::review_suspected(SuccessorsByInstance& of_one_service) {
-  const Catalog& catalog = records_.catalog();
-  std::vector<Slot*> suspects;
+void Successors::review_succeeded(SuccessorsByInstance& of_one_service) {
+  std::vector<Slot*> older_ones;
   for (auto place = of_one_service.begin(); place != of_one_service.end();) {
-    Slot* slot = catalog.find_live(place->first);
+    Slot* slot = catalog_.find_live(place->first);
     const Slot* successor = nullptr;
     if (slot != nullptr && is_checked(slot->entry->record)) {
       const Record& record = slot->entry->record;
-      successor = catalog.find_live(place->second);
+      successor = catalog_.find_live(place->second);
       if (successor == nullptr || !share_endpoint(endpoints_of(record), endpoints_of(successor->entry->record)) ||
           !is_successor(*successor->entry, *slot->entry))
-        successor = find_successor(catalog.ports(), *slot);
-      if (successor == nullptr) checks_.set_suspicion(*slot, Suspicion::none);
+        successor = find_successor(catalog_.ports(), *slot);
+      if (successor == nullptr) checks_.set_succession(*slot, Succession::none);
     }
     if (successor == nullptr) {
       place = of_one_service.erase(place);
     } else {
       (place++)->second = successor->key_hash;
-      suspects.push_back(slot);
+      older_ones.push_back(slot);
     }
   }
-  if (suspects.empty()) return;
+  if (older_ones.empty()) return;
   const auto serves = [](const Slot* slot) { return slot->entry->visible == Status::up && !slot->is_overdue(); };
   const bool hides = settings_.checks.hide_succeeded && applies(Guess::checked_successor) &&
-                     std::cmp_greater(catalog.serving(*suspects[0]->service), std::ranges::count_if(suspects, serves));
-  for (Slot* slot : suspects) {
-    // 0.7.0 may have left a suspected instance UP, and an upgrade must not take that out of service.
-    const Record& successor = catalog.find_live(of_one_service.at(slot->key_hash))->entry->record;
+                     census_.has_others_serving(*older_ones[0]->service,
+                                                static_cast<std::size_t>(std::ranges::count_if(older_ones, serves)));
+  for (Slot* slot : older_ones) {
+    // 0.7.0 may have left such an instance UP, and an upgrade must not take that out of service.
+    const Record& successor = catalog_.find_live(of_one_service.at(slot->key_hash))->entry->record;
     const bool may_hide = field::service_appeared.in(successor).version || is_unreachable(slot->entry->record);
-    checks_.set_suspicion(*slot, hides && may_hide ? Suspicion::hides : Suspicion::warns);
+    checks_.set_succession(*slot, hides && may_hide ? Succession::hides : Succession::warns);
   }
 }
 
 void Successors::heard_from(Slot& slot) {
-  if (slot.entry->suspicion == Suspicion::none) return;
+  if (slot.entry->succession == Succession::none) return;
   records_.write_quietly(
       slot, [&](Record& changed, const Version& version) { set_heard(changed, time_.wall_ms(), version); });
 }
 
 void Successors::keep_last_instances() {
-  if (suspected_.empty()) return;
+  if (succeeded_.empty()) return;
   std::set<std::string> services;
   for (const Change& change : records_.changes())
     if (change.old_status == Status::up && change.new_status != Status::up) services.insert(*change.entry->service);
   for (const std::string& service : services)
-    if (const auto place = suspected_.find(service);
-        place != suspected_.end() && records_.catalog().find_service(service)->up() == 0)
-      review_suspected(place->second);
+    if (const auto place = succeeded_.find(service);
+        place != succeeded_.end() && catalog_.find_service(service)->up() == 0)
+      review_succeeded(place->second);
 }
 
 // --- for operators
@@ -185,22 +185,21 @@ void Successors::keep_last_instances() {
 const Slot* Successors::of(const Slot& slot) const {
   // A lease that renews has a newer neighbour only until its next heartbeat.
   const bool matters = is_checked(slot.entry->record) || slot.lease_is_succeeded || is_unreachable(slot.entry->record);
-  return matters ? find_successor(records_.catalog().ports(), slot) : nullptr;
+  return matters ? find_successor(catalog_.ports(), slot) : nullptr;
 }
 
 void Successors::add_troubled_services(TroubledServices& out) const {
-  const Catalog& catalog = records_.catalog();
   std::set<std::string> names;
-  for (const auto& [service, suspects] : suspected_) {
-    for (const auto& [instance_hash, successor_hash] : suspects) {
-      const Slot* slot = catalog.find_live(instance_hash);
-      const Slot* successor = catalog.find_live(successor_hash);
+  for (const auto& [service, older_ones] : succeeded_) {
+    for (const auto& [instance_hash, successor_hash] : older_ones) {
+      const Slot* slot = catalog_.find_live(instance_hash);
+      const Slot* successor = catalog_.find_live(successor_hash);
       if (slot == nullptr || successor == nullptr) continue;
       names.insert(service);
       out.suspected.push_back({slot->key(), successor->key()});
     }
   }
-  for (const Slot* slot : catalog.overdue())
+  for (const Slot* slot : catalog_.overdue())
     if (slot->lease_is_succeeded && slot->service->up() == 0) names.insert(*slot->service->name);
   out.address_taken.assign(names.begin(), names.end());
 }

@@ -14,29 +14,22 @@ namespace muster::core {
 ///
 /// * A lease that expires with a successor gets a note, which sets Slot::lease_is_succeeded at every node until the
 ///   next heartbeat. If heartbeats may arrive at an unreachable node, a probe must also have found the port closed.
-/// * A checked instance with a successor is *suspected*. That hides it while an instance of its service that is not
-///   suspected serves, unless `checks.hide_succeeded` is off.
+/// * A checked instance with a successor is hidden while an instance of its service serves that has
+///   none, unless `checks.hide_succeeded` is off.
 ///
 /// A healthy lease gets notes only if it shares its port: one for its address, and one for its first heartbeat after
 /// each newcomer.
-class Successors {
+class Successors : NodePart {
  public:
-  /// The references must outlive this object. `settings` may change.
-  Successors(const Settings& settings, const RunningTime& time, const Membership& membership, Records& records,
-             Leases& leases, Checks& checks)
-      : settings_(settings),
-        time_(time),
-        membership_(membership),
-        records_(records),
-        leases_(leases),
-        checks_(checks) {}
+  Successors(const NodePart& node, Leases& leases, const Census& census, Checks& checks)
+      : NodePart(node), leases_(leases), census_(census), checks_(checks) {}
 
   void pass_time();
   /// Call it before a live instance's lease may expire, and after probes of its port.
   void judge_lease(Slot& slot);
   /// Call it when a checked instance has renewed or reported.
   void heard_from(Slot& slot);
-  /// Ends the hiding of suspected instances whose service has just lost its last instance UP. Call it after each event.
+  /// Ends the hiding of succeeded instances whose service has just lost its last instance UP. Call it after each event.
   void keep_last_instances();
 
   /// The successor that operators should know of, or null.
@@ -59,16 +52,13 @@ class Successors {
   bool review_lease(Slot& slot, const Unheard& unheard);
   bool has_renewed(const Slot& slot, const Unheard& unheard) const;
   bool would_hear_heartbeats(const Slot& slot) const;
-  void review_suspected(SuccessorsByInstance& of_one_service);
+  void review_succeeded(SuccessorsByInstance& of_one_service);
 
-  const Settings& settings_;
-  const RunningTime& time_;
-  const Membership& membership_;
-  Records& records_;
   Leases& leases_;
+  const Census& census_;
   Checks& checks_;
   std::map<std::uint64_t, Unheard> unheard_;                            ///< by Slot::key_hash of the lease
-  std::map<std::string, SuccessorsByInstance, std::less<>> suspected_;  ///< by service
+  std::map<std::string, SuccessorsByInstance, std::less<>> succeeded_;  ///< by service
   Monotonic next_review_{0};
 };
 

@@ -5,43 +5,60 @@
 namespace muster::core {
 namespace {
 
-bool is_spared(const Observations& seen, FailOpen service) {
-  if (!seen.was_found_dead) return service != FailOpen::no;
-  return service == FailOpen::always || (service == FailOpen::none_serves && seen.port == Port::silent);
+bool has_crashed(const Observations& seen, const Surroundings& around) {
+  if (seen.condition == Condition::failed) return true;
+  if (seen.finding == Finding::departed) return !around.is_short && applies(Guess::departure);
+  if (seen.finding != Finding::refused) return false;
+  return (!around.may_be_firewalled || seen.misses_heartbeat) && applies(Guess::refusal);
 }
 
-Verdict verdict_on_proof(const Observations& seen, FailOpen service) {
+bool is_spared(const Observations& seen, FailOpen service) {
+  if (service == FailOpen::no || service == FailOpen::always) return service == FailOpen::always;
+  // Its home node would have reported a crash, but no longer exists.
+  if (seen.port == Port::refused && seen.misses_heartbeat && applies(Guess::refusal_without_home)) return false;
+  return !seen.was_found_dead || (service == FailOpen::none_serves && seen.port == Port::silent);
+}
+
+/// The verdict of the lease or the check.
+Verdict verdict_on_condition(const Observations& seen, FailOpen service) {
   using enum Evidence;
-  const bool leased = seen.proof == Proof::lease;
-  if (seen.sign == Sign::failed && leased) return {crashed, true};
-  if (seen.suspicion == Suspicion::hides && seen.sign >= (leased ? Sign::late : Sign::failed))
+  const bool leased = seen.monitor == Monitor::lease, unchecked = seen.monitor == Monitor::none;
+  if (seen.succession == Succession::hides && seen.condition >= (leased ? Condition::late : Condition::failed))
     return {leased ? succeeded : check_succeeded, true};
-  switch (seen.sign) {
-    case Sign::failed:
-      return {check_failed, true};
-    case Sign::pending:
+  switch (seen.condition) {
+    case Condition::failed:
+      return {unchecked ? host_silent : check_failed, true};
+    case Condition::pending:
       return {check_pending, true};
-    case Sign::missing:
+    case Condition::missing:
       if (is_spared(seen, service) && applies(Guess::fails_open)) return {leased ? service_short : check_short, false};
-      return {leased ? port_closed : check_silent, true};
-    case Sign::expired:
+      return {leased ? port_closed : unchecked ? host_silent : check_silent, true};
+    case Condition::expired:
       return {seen.port == Port::open ? port_open : not_probed, false};
-    case Sign::late:
+    case Condition::late:
       return {leased ? late : check_late, false};
-    case Sign::on_time:
+    case Condition::on_time:
       break;
   }
-  if (seen.proof == Proof::none) return {not_checked, false};
-  if (seen.proof == Proof::unknown_check) return {check_unknown, false};
+  if (unchecked) return {not_checked, false};
+  if (seen.monitor == Monitor::unknown_check) return {check_unknown, false};
   if (leased) return {renewed, false};
-  return {seen.suspicion == Suspicion::none ? check_passed : check_suspected, false};
+  return {seen.succession == Succession::none ? check_passed : check_suspected, false};
+}
+
+/// Once its service has failed open for an instance, silence does not begin to hide it.
+bool is_on_silent_host(const Observations& seen, Majority majority) {
+  if (seen.finding == Finding::still_silent) return majority != Majority::fails;
+  return seen.finding == Finding::silent && majority == Majority::responds && seen.condition != Condition::missing &&
+         applies(Guess::silent_host);
 }
 
 }  // namespace
 
-Verdict verdict_on(const Observations& seen, FailOpen service) {
-  const Verdict verdict = verdict_on_proof(seen, service);
-  return seen.is_on_silent_host && !verdict.hidden ? Verdict{Evidence::host_silent, true} : verdict;
+Verdict verdict_on(const Observations& seen, const Surroundings& around) {
+  if (seen.monitor == Monitor::lease && has_crashed(seen, around)) return {Evidence::crashed, true};
+  const Verdict verdict = verdict_on_condition(seen, around.fail_open);
+  return !verdict.hidden && is_on_silent_host(seen, around.majority) ? Verdict{Evidence::host_silent, true} : verdict;
 }
 
 }  // namespace muster::core

@@ -13,7 +13,7 @@ namespace muster::core {
 ///
 /// * A lease that has not renewed here since then is in the scope of this node, which preserves it while its client may
 ///   still return (Leases). It also counts in its other scopes, so leases that fail together are preserved.
-/// * What the peers have found dead meanwhile stays dead, unless it has renewed here lately (ReturningPeers).
+/// * What the peers have found dead meanwhile stays dead, unless it has renewed here lately (Suspects).
 ///
 /// Times are running time, unless a comment names the caller's clock.
 class Absence {

@@ -15,7 +15,6 @@ constexpr Monotonic send_all_period{10'000'000};
 
 void LeaseStates::set(Slot& slot, LeaseState state) {
   if (slot.lease_state() == state) return;
-  if (state != LeaseState::ok) Catalog::set_found_here(slot);
   if (membership_.any_linked()) to_send_[slot.key()] = state;
   records_.set_lease_state(slot, state);
 }
@@ -63,7 +62,7 @@ void LeaseStates::receive(const model::Origin& peer, const peer::LeaseStates& me
 void LeaseStates::send_all(const model::Origin& peer) {
   std::vector<std::pair<Key, LeaseState>> own;
   for (const Slot* slot : records_.catalog().overdue())
-    if (slot->lateness.is_found_here()) own.emplace_back(slot->key(), slot->lease_state());
+    if (slot->entry->record.home.node == records_.self()) own.emplace_back(slot->key(), slot->lease_state());
   auto parts = in_parts(own);
   if (parts.empty()) parts.emplace_back();
   // If they need several messages, none of them is the full list, and leases that became ok are reported one by one.

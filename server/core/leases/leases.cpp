@@ -107,7 +107,7 @@ void Leases::schedule(Slot& slot) {
   wheel_.set(slot, !slot.is_overdue() ? std::min(late_at(slot), end) : end);
 }
 
-void Leases::suspect(Slot& slot) {
+void Leases::make_late(Slot& slot) {
   if (slot.is_overdue()) return;
   self_preservation_.set_failing(slot, true);
   states_.set(slot, LeaseState::late);
@@ -115,7 +115,7 @@ void Leases::suspect(Slot& slot) {
 }
 
 void Leases::recall_failure(Slot& slot) {
-  if (slot.is_overdue() || is_home(slot)) return;
+  if (slot.is_overdue() || is_home(slot)) return make_late(slot);
   const bool has_heard_home = membership_.confirmed(slot.entry->record.home.node) != Monotonic{0};
   if (states_.reported(slot) || (!has_heard_home && !has_renewed_since_start(slot)))
     states_.set_of_other_home(slot, LeaseState::late, is_home_silent(slot));
@@ -123,7 +123,7 @@ void Leases::recall_failure(Slot& slot) {
 
 bool Leases::has_expired(Slot& slot) {
   if (!is_home(slot)) return has_expired_at_other_home(slot);
-  suspect(slot);
+  make_late(slot);
   const Monotonic end = end_of(slot);
   if (time_.running() < end) {
     schedule(slot);
@@ -156,9 +156,9 @@ bool Leases::renewed_in_time(const Slot& slot) const {
   return time_.monotonic() < slot.lease.renewed_here_ + duration - doubt;
 }
 
-bool Leases::has_renewed_lately(const Slot& slot) const {
+bool Leases::has_renewed_lately(const Slot& slot, Monotonic span) const {
   const Monotonic age = time_.monotonic() - absence_.sent_at(slot.lease.renewed_here_);
-  return has_renewed_since_start(slot) && age < late_after(slot.entry->record.registration->lease);
+  return has_renewed_since_start(slot) && age < std::min(span, late_after(slot.entry->record.registration->lease));
 }
 
 // --- leases of other home nodes
@@ -173,12 +173,12 @@ bool Leases::is_home_silent(const Slot& slot) const {
   return may_still_run || slot.scopes.home == nullptr || slot.scopes.home->silent;
 }
 
-bool Leases::is_hidden_for_closed_port(const Slot& slot) {
-  return slot.lateness.hides() && slot.port.is_closed() && !is_checked(slot.entry->record);
-}
-
-bool Leases::awaits_word_of_home(const Slot& slot) const {
-  if (!is_hidden_for_closed_port(slot)) return false;
+/// Whether the instance is hidden for its closed port, and its home node has just returned without reporting the lease
+/// as overdue. That node may know less than this one, so its beacons do not make the lease ok again. This ends after
+/// one and a half intervals, by when it has found a dead lease late itself.
+bool Leases::awaits_report_of_home(const Slot& slot) const {
+  if (slot.evidence != Evidence::port_closed && slot.evidence != Evidence::succeeded) return false;
+  if (!is_closed(slot.port_state()) || !slot.entry->presumed_dead()) return false;
   const Membership::Member* home = membership_.find(slot.entry->record.home.node);
   return home != nullptr && home->linked && time_.running() - home->confirmed <= Membership::silence_max &&
          !states_.reported(slot) &&
@@ -186,7 +186,7 @@ bool Leases::awaits_word_of_home(const Slot& slot) const {
 }
 
 void Leases::trust_home(Slot& slot) {
-  if (awaits_word_of_home(slot) && !is_home(slot)) states_.set_of_other_home(slot, LeaseState::ok);
+  if (awaits_report_of_home(slot) && !is_home(slot)) states_.set_of_other_home(slot, LeaseState::ok);
 }
 
 std::string Leases::home_name(const Slot& slot) const {
@@ -227,7 +227,7 @@ bool Leases::has_expired_at_other_home(Slot& slot) {
                         seconds(lease.duration_s + std::uint64_t{2} * lease.interval_s) + spread;
   if (now <= late) {
     if (!states_.reported(slot))
-      states_.set_of_other_home(slot, awaits_word_of_home(slot) ? LeaseState::late : LeaseState::ok);
+      states_.set_of_other_home(slot, awaits_report_of_home(slot) ? LeaseState::late : LeaseState::ok);
     wheel_.set(slot, late + spread);
     return false;
   }

@@ -52,18 +52,12 @@ class Leases {
   void restore(Slot& slot, Monotonic away) const { slot.lease.renewed_here_ = time_.monotonic() - away; }
   /// Call it when a checked instance has passed its check, or has reported.
   static void note_sign_of_life(Slot& slot, WallMs at_ms) { slot.lease.renewed_ms_ = at_ms; }
-  /// Makes the lease late before its time, because the instance may have crashed. Precondition: this node is the home.
-  void suspect(Slot& slot);
-  /// Makes a lease of another home node late, because the instance is known to have failed. That matters after a start,
-  /// which gives each lease a new term. Does nothing if the instance or its home node has said otherwise.
+  /// Makes the lease late before its time, because nobody renews it now. Precondition: this node is the home.
+  void make_late(Slot& slot);
+  /// Makes a lease late because the instance is known to have failed. That matters after a start, which gives each
+  /// lease a new term. Does nothing if another node is the home, and it or the instance has said otherwise.
   void recall_failure(Slot& slot);
-  /// Whether Liveness hides the instance because its lease is overdue and its port is closed.
-  static bool is_hidden_for_closed_port(const Slot& slot);
-  /// Whether the home node of such an instance has just returned, and has not reported the lease as overdue. It may
-  /// know less than this node, so its beacons do not make the lease ok again. That ends after one and a half intervals,
-  /// by when it has found a dead lease late itself.
-  bool awaits_word_of_home(const Slot& slot) const;
-  /// Call it when the home node says that such an instance has renewed.
+  /// Call it when the home node says that an instance has renewed, which this node may hide for its closed port.
   void trust_home(Slot& slot);
   /// Writes that this node is the home. This also ends the finding that the instance is unreachable. If another node
   /// was the home, call renew() afterwards.
@@ -91,13 +85,13 @@ class Leases {
   bool is_home(const Slot& slot) const { return slot.entry->record.home.node == settings_.origin; }
   /// Whether the client has renewed at this node, so that an eviction by another node was wrong.
   bool renewed_in_time(const Slot& slot) const;
-  /// Whether this node knows that a heartbeat is missing. A lease is also late after a mere suspicion of a crash, and
+  /// Whether this node knows that a heartbeat is missing. A lease is also late after a departure, and
   /// only its home node can tell which it is. Precondition: the lease is overdue.
   bool misses_heartbeat(const Slot& slot) const {
     return is_home(slot) ? time_.running() >= late_at(slot) : !states_.reported(slot);
   }
-  /// Whether the client has renewed here within one and a half intervals. Pauses of this node count as time.
-  bool has_renewed_lately(const Slot& slot) const;
+  /// Whether the client has renewed here within one and a half intervals, and within `span`. Pauses count as time.
+  bool has_renewed_lately(const Slot& slot, Monotonic span = Monotonic::max()) const;
   /// Whether the home node is a peer whose beacons arrive, and at which the lease has not run out.
   bool is_renewed_at_peer(const Slot& slot) const;
   /// A restored lease counts as renewed when the node stopped, which is only a guess. This tells a real renewal.
@@ -127,6 +121,7 @@ class Leases {
   bool may_have_backed_off(const Slot& slot) const;
   bool is_older_than_crash(const Slot& slot, Monotonic renewal_age) const;
   bool is_home_silent(const Slot& slot) const;
+  bool awaits_report_of_home(const Slot& slot) const;
   bool has_expired_at_other_home(Slot& slot);
   bool has_outlasted_preservations(const Slot& slot) const;
   void review_overdue(std::vector<SelfPreservation::Eviction>& expired);

@@ -147,8 +147,6 @@ class SelfPreservation {
 
   /// Call it when a lease expires. True: the lease is preserved. False: evict it.
   bool preserve(Slot& slot, Monotonic now, WallMs wall_ms);
-  /// Whether the lease would be preserved if it expired now, whatever its port does.
-  bool would_preserve(const Slot& slot) const { return settings_.enabled && failing_scope_of(slot); }
   /// Stops preserving a lease, if it is preserved. It still counts as failing.
   void stop_preserving(Slot& slot);
 

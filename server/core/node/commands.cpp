@@ -149,7 +149,7 @@ Outcome Commands::run(const Command& command, const Caller* caller) {
   if (caller) records_.set_by(caller->name());
   if (const auto* cancel = std::get_if<Cancel>(&command); caller && cancel && !cancel->reason.empty())
     records_.set_by(author_with_remark(caller->name(), cancel->reason));
-  if (caller && caller->keeps_connection) crashes_.heard_over_kept_connection(*caller);
+  if (caller && caller->keeps_connection) detector_.connections().note_kept(*caller);
   Outcome outcome = is_gateway(caller) ? execute_from_gateway(command, key_of_command(command)) : dispatch(command);
   caller_ = nullptr;
   records_.set_by({});
@@ -264,10 +264,7 @@ Result Commands::renew(const Renew& command) {
   Leases::set_renewed_by_heartbeat(*slot, true);
   if (is_gateway(caller_) || slot->via_gateway) registrations_.note_gateway(*slot, caller_);
   if (slot->may_share_port && is_checked(slot->entry->record) && !is_gateway(caller_)) successors_.heard_from(*slot);
-  crashes_.renewed(*slot, caller_, /*registered=*/false);
-  const bool was_home = leases_.is_home(*slot);
-  leases_.renew(*slot);
-  if (!was_home && leases_.is_home(*slot)) crashes_.became_home(*slot, caller_);
+  detector_.renew(*slot, caller_, /*is_registration=*/false);
   if (!dirty_ms || *dirty_ms == slot->claims.dirty_ms()) return Result::unchanged;
   if (*dirty_ms > slot->claims.dirty_ms()) return Result::client_is_newer;
   const bool stepped_back = !from_server && !slot->claims.expects_retransmissions(time_.running());
@@ -355,7 +352,7 @@ Outcome Commands::execute(const SetStatus& command) {
     record.registration->version = records_.next_version(record);
     record.registration->reported = command.status;
     records_.modify(*slot, std::move(record), Cause::changed);
-    crashes_.status_set(*slot, caller_);
+    detector_.status_set(*slot, caller_);
   }
   return answer(same ? Result::unchanged : Result::ok, *slot);
 }
@@ -559,7 +556,7 @@ Outcome Commands::execute(const ReadInstance& command) {
   Slot* slot = records_.find(command.key);
   if (!slot || !slot->live) return gone_or_unknown(slot);
   Outcome out = answer(Result::ok, *slot);
-  if (!is_checked(slot->entry->record)) out.state.not_probed = crashes_.not_probed(*slot);
+  if (!is_checked(slot->entry->record)) out.state.not_probed = detector_.ports().not_probed(*slot);
   out.state.evidence = liveness_.evidence_for(*slot);
   if (const Slot* successor = successors_.of(*slot)) out.state.successor = successor->entry;
   return out;

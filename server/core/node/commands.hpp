@@ -7,7 +7,7 @@
 #include "server/core/cluster/membership.hpp"
 #include "server/core/cluster/startup.hpp"
 #include "server/core/health/checks.hpp"
-#include "server/core/health/crash_detector.hpp"
+#include "server/core/health/failure_detector.hpp"
 #include "server/core/health/liveness.hpp"
 #include "server/core/health/successors.hpp"
 #include "server/core/leases/cluster_preservation.hpp"
@@ -32,7 +32,7 @@ class Commands {
  public:
   /// The references must outlive this object.
   Commands(const Settings& settings, const RunningTime& time, const Membership& membership, Records& records,
-           Leases& leases, Overrides& overrides, const Startup& startup, CrashDetector& crashes, Checks& checks,
+           Leases& leases, Overrides& overrides, const Startup& startup, FailureDetector& detector, Checks& checks,
            Successors& successors, const Liveness& liveness, ClusterPreservation& cluster_preservation,
            Lifecycle& lifecycle, StatusWrites& status_writes, Registrations& registrations, const NodeNames& names,
            MemoryBudget& budget, HostDrains& host_drains)
@@ -43,7 +43,7 @@ class Commands {
         leases_(leases),
         overrides_(overrides),
         startup_(startup),
-        crashes_(crashes),
+        detector_(detector),
         checks_(checks),
         successors_(successors),
         liveness_(liveness),
@@ -100,7 +100,7 @@ class Commands {
   Leases& leases_;
   Overrides& overrides_;
   const Startup& startup_;
-  CrashDetector& crashes_;
+  FailureDetector& detector_;
   Checks& checks_;
   Successors& successors_;
   const Liveness& liveness_;

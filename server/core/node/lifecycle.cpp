@@ -16,13 +16,10 @@ void Lifecycle::revive(Slot& slot) {
 
 void Lifecycle::follow_write(Slot& slot, const Record* before) {
   const bool checked = is_checked(slot.entry->record), was_checked = before != nullptr && is_checked(*before);
-  if (checked && !was_checked) {
-    leases_.release(slot);
-    CrashDetector::release(slot);
-  }
+  if (checked && !was_checked) leases_.release(slot);
   if (checked || was_checked) checks_.written(slot);
   leases_.update_scopes(slot, before);
-  crashes_.written(slot, before);
+  detector_.written(slot, before);
   budget_.written(slot);
 }
 
@@ -74,7 +71,7 @@ void Lifecycle::end_and_settle_override(Slot& slot, Record record, const Tombsto
 
 void Lifecycle::end(Slot& slot, Record record, Cause cause) {
   if (is_checked(slot.entry->record)) checks_.end(slot);
-  crashes_.ended(slot);
+  detector_.ended(slot);
   budget_.ending(slot);
   const Monotonic counts_on = leases_.end(slot, cause);
   records_.end(slot, std::move(record), cause);

@@ -5,7 +5,7 @@
 #include "server/core/base/running_time.hpp"
 #include "server/core/base/settings.hpp"
 #include "server/core/health/checks.hpp"
-#include "server/core/health/crash_detector.hpp"
+#include "server/core/health/failure_detector.hpp"
 #include "server/core/leases/leases.hpp"
 #include "server/core/node/memory_budget.hpp"
 #include "server/core/records/overrides.hpp"
@@ -20,14 +20,14 @@ class Lifecycle {
  public:
   /// The references must outlive this object.
   Lifecycle(const Settings& settings, const RunningTime& time, Records& records, Leases& leases, Overrides& overrides,
-            Tombstones& tombstones, CrashDetector& crashes, Checks& checks, MemoryBudget& budget)
+            Tombstones& tombstones, FailureDetector& detector, Checks& checks, MemoryBudget& budget)
       : settings_(settings),
         time_(time),
         records_(records),
         leases_(leases),
         overrides_(overrides),
         tombstones_(tombstones),
-        crashes_(crashes),
+        detector_(detector),
         checks_(checks),
         budget_(budget) {}
 
@@ -65,7 +65,7 @@ class Lifecycle {
   Leases& leases_;
   Overrides& overrides_;
   Tombstones& tombstones_;
-  CrashDetector& crashes_;
+  FailureDetector& detector_;
   Checks& checks_;
   MemoryBudget& budget_;
 };

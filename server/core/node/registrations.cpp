@@ -5,7 +5,6 @@
 #include <tuple>
 #include <utility>
 
-#include "server/core/base/guesses.hpp"
 #include "server/core/base/rules.hpp"
 #include "server/core/encoding/dated_writes.hpp"
 #include "server/core/health/successor_rules.hpp"
@@ -30,7 +29,7 @@ bool is_part_of_shutdown(const Register& command, const Slot& slot, Monotonic ru
   const auto& before = slot.entry->record.registration;
   return command.rules.registers_after_cancel && command.reported == Status::down && is_cancelled(slot.entry->record) &&
          !slot.claims.was_told_to_register() && running - slot.claims.cancelled_at() < shutdown_max && before &&
-         *before->payload == *command.payload && applies(Guess::shutdown);
+         *before->payload == *command.payload;
 }
 
 /// A cancel ends its incarnation and all earlier ones. Only a process that returns gets past it. A client may return
@@ -110,8 +109,7 @@ Outcome Registrations::execute(const Register& command, const Caller* caller) {
     if (is_gateway(caller) || slot.via_gateway) note_gateway(slot, caller);
     slot.other_hosts.set_listed_caller(sender);
     Leases::set_renewed_by_heartbeat(slot, false);
-    leases_.renew(slot);
-    crashes_.renewed(slot, caller, /*registered=*/true);
+    detector_.renew(slot, caller, /*is_registration=*/true);
     out = answer(Result::unchanged, slot);
   } else {
     slot.other_hosts.set_listed_caller(sender);
@@ -219,7 +217,7 @@ Outcome Registrations::edit_checks(const Register& command, Slot* slot) {
 void Registrations::note_gateway(Slot& slot, const Caller* caller) {
   const std::string_view gateway = is_gateway(caller) ? std::string_view(caller->gateway) : std::string_view();
   if (gateway_of(slot.entry->record) == gateway) return;
-  if (!is_gateway(caller)) CrashDetector::calls_directly(slot);
+  if (!is_gateway(caller)) detector_.registered(slot);
   records_.write_quietly(slot, [&](Record& record, const Version& version) { set_gateway(record, gateway, version); });
 }
 
@@ -233,7 +231,7 @@ std::optional<Result> Registrations::refusal(const Register& command, Slot* slot
     if (slot->via_gateway && command.incarnation) return std::nullopt;
     if (slot->claims.is_replaced(command.incarnation)) return Result::ignored_as_late;
     if (command.dirty_ms && *command.dirty_ms < slot->claims.dirty_ms() &&
-        slot->claims.expects_retransmissions(time_.running()) && applies(Guess::older_timestamp))
+        slot->claims.expects_retransmissions(time_.running()))
       return Result::ignored_as_late;
     if (command.incarnation > slot->claims.incarnation() && is_ended_by_cancel(command, *slot))
       return Result::cancelled;
@@ -294,7 +292,7 @@ bool Registrations::may_be_restart(const Register& command, const Slot& slot, co
   if (command.dirty_ms) return *command.dirty_ms > slot.entry->record.registration->dirty_ms;
   // Some clients register instead of renewing. A proxy keeps its connection when its client restarts.
   const bool has_same_connection = caller != nullptr && !caller->through_proxy && caller->connection != 0 &&
-                                   caller->connection == slot.crash_watch.connection();
+                                   caller->connection == slot.connection.id();
   return !has_same_connection || membership_.linked() < settings_.peers;
 }
 
@@ -394,8 +392,7 @@ Outcome Registrations::accept(const Register& command, Slot& slot, const model::
   lifecycle_.follow_write(slot, was_live ? &replaced->record : nullptr);
   overrides_.update(slot);
   Leases::set_renewed_by_heartbeat(slot, false);
-  leases_.renew(slot);
-  crashes_.renewed(slot, caller, /*registered=*/true);
+  detector_.renew(slot, caller, /*is_registration=*/true);
   return answer(was_live ? Result::ok : Result::created, slot);
 }
 

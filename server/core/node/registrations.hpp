@@ -8,7 +8,7 @@
 #include "server/core/base/settings.hpp"
 #include "server/core/cluster/membership.hpp"
 #include "server/core/health/checks.hpp"
-#include "server/core/health/crash_detector.hpp"
+#include "server/core/health/failure_detector.hpp"
 #include "server/core/leases/leases.hpp"
 #include "server/core/node/lifecycle.hpp"
 #include "server/core/node/outcome.hpp"
@@ -25,7 +25,7 @@ class Registrations {
  public:
   /// The references must outlive this object.
   Registrations(const Settings& settings, const RunningTime& time, const Membership& membership, Records& records,
-                Leases& leases, Overrides& overrides, CrashDetector& crashes, Checks& checks, Lifecycle& lifecycle,
+                Leases& leases, Overrides& overrides, FailureDetector& detector, Checks& checks, Lifecycle& lifecycle,
                 StatusWrites& status_writes, MemoryBudget& budget, const SpareRoom& spare_room,
                 const Tombstones& tombstones, const HostDrains& host_drains)
       : settings_(settings),
@@ -34,7 +34,7 @@ class Registrations {
         records_(records),
         leases_(leases),
         overrides_(overrides),
-        crashes_(crashes),
+        detector_(detector),
         checks_(checks),
         lifecycle_(lifecycle),
         status_writes_(status_writes),
@@ -78,7 +78,7 @@ class Registrations {
   Records& records_;
   Leases& leases_;
   Overrides& overrides_;
-  CrashDetector& crashes_;
+  FailureDetector& detector_;
   Checks& checks_;
   Lifecycle& lifecycle_;
   StatusWrites& status_writes_;

@@ -54,7 +54,7 @@ class Replica::KnowledgeOfSlot final : public LocalKnowledge {
   /// A linked peer counts too, since the eviction may reach this node first when a long partition ends. Taking a lease
   /// back looks like a sign of life, so it is not done for one that has crashed or whose host is silent.
   std::optional<model::Origin> renewing_at(const Record& ended) const override {
-    if (is_unreachable(slot_.entry->record) || slot_.port.is_on_silent_host()) return std::nullopt;
+    if (is_unreachable(slot_.entry->record) || slot_.evidence == Evidence::host_silent) return std::nullopt;
     if (node_.leases_.renewed_in_time(slot_)) {
       const bool runs = node_.leases_.has_renewed_since_start(slot_) ||
                         (!(ended.registration && last_failure(ended)) && applies(Guess::taken_back_at_start));
@@ -120,6 +120,7 @@ void Replica::corrupt(const Key& key) {
   if (!slot || !slot->live) return;
   leases_.forget(*slot);
   checks_.end(*slot);
+  detector_.ended(*slot);
   records_.corrupt(*slot);
   overrides_.update(*slot);
   slot->unlink();
@@ -249,7 +250,7 @@ void Replica::apply_live(Slot& slot, Record record) {
   const bool was_live = slot.live;
   const Record before = slot.entry->record;
   const bool was_home = leases_.is_home(slot);
-  if (slot.via_gateway && gateway_of(record).empty()) CrashDetector::calls_directly(slot);
+  if (slot.via_gateway && gateway_of(record).empty()) detector_.registered(slot);
   const Registration& registration = *record.registration;
   if (!was_live || registration.version != before.registration->version) {
     if (was_live)
@@ -264,9 +265,8 @@ void Replica::apply_live(Slot& slot, Record record) {
     // A write that only sets the status keeps what is known about the port. Otherwise it would hide a crash.
     const bool same_port = same_incarnation && record.home.version == before.home.version &&
                            *registration.payload == *before.registration->payload;
-    if (!same_port) CrashDetector::release(slot);
+    if (!same_port) detector_.registered(slot);
   }
-  if (is_unreachable(record)) CrashDetector::port_refuses(slot);
   if (!was_live) lifecycle_.revive(slot);
   if (was_live && same_content(before, record)) {
     records_.replace_quietly(slot, std::move(record));

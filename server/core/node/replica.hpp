@@ -11,7 +11,7 @@
 #include "server/core/cluster/node_names.hpp"
 #include "server/core/cluster/replication.hpp"
 #include "server/core/cluster/startup.hpp"
-#include "server/core/health/checks.hpp"
+#include "server/core/health/failure_detector.hpp"
 #include "server/core/leases/leases.hpp"
 #include "server/core/node/lifecycle.hpp"
 #include "server/core/records/overrides.hpp"
@@ -26,7 +26,7 @@ class Replica final : public Replication::Store, public AntiEntropy::Store {
   /// The references must outlive this object.
   Replica(const Settings& settings, const RunningTime& time, Membership& membership, Replication& replication,
           Records& records, Leases& leases, Overrides& overrides, const Tombstones& tombstones, const Startup& startup,
-          const NodeNames& names, Checks& checks, Lifecycle& lifecycle)
+          const NodeNames& names, Checks& checks, FailureDetector& detector, Lifecycle& lifecycle)
       : settings_(settings),
         time_(time),
         membership_(membership),
@@ -38,6 +38,7 @@ class Replica final : public Replication::Store, public AntiEntropy::Store {
         startup_(startup),
         names_(names),
         checks_(checks),
+        detector_(detector),
         lifecycle_(lifecycle) {}
 
   // node.hpp documents these three.
@@ -86,6 +87,7 @@ class Replica final : public Replication::Store, public AntiEntropy::Store {
   const Startup& startup_;
   const NodeNames& names_;
   Checks& checks_;
+  FailureDetector& detector_;
   Lifecycle& lifecycle_;
   std::uint64_t defended_ = 0;
   /// When anti-entropy last corrected a record, in running time. Version vectors do not show such a change, so readers

@@ -18,7 +18,7 @@ Result StatusWrites::override_status(Slot& slot, const SetOverride& command, Ove
   const bool replaces = !can_be_overridden(record.registration->reported) || replaced_status(record);
   slot.claims.raise_dirty(command.dirty_ms, time_.running());
   write_status(slot, std::move(override_), replaces ? std::optional(command.value) : std::nullopt);
-  crashes_.status_set(slot, caller);
+  detector_.status_set(slot, caller);
   return Result::ok;
 }
 

@@ -4,7 +4,7 @@
 
 #include "server/core/base/running_time.hpp"
 #include "server/core/base/settings.hpp"
-#include "server/core/health/crash_detector.hpp"
+#include "server/core/health/failure_detector.hpp"
 #include "server/core/records/overrides.hpp"
 #include "server/core/records/records.hpp"
 
@@ -14,9 +14,9 @@ namespace muster::core {
 class StatusWrites {
  public:
   /// The references must outlive this object.
-  StatusWrites(const Settings& settings, Records& records, Overrides& overrides, CrashDetector& crashes,
+  StatusWrites(const Settings& settings, Records& records, Overrides& overrides, FailureDetector& detector,
                const RunningTime& time)
-      : settings_(settings), records_(records), overrides_(overrides), crashes_(crashes), time_(time) {}
+      : settings_(settings), records_(records), overrides_(overrides), detector_(detector), time_(time) {}
 
   Result override_status(Slot& slot, const SetOverride& command, Override override_, const Caller* caller);
   /// Without a status in the command, the reported one shows again. If that is lost, the status is UNKNOWN: the next
@@ -35,7 +35,7 @@ class StatusWrites {
   const Settings& settings_;
   Records& records_;
   Overrides& overrides_;
-  CrashDetector& crashes_;
+  FailureDetector& detector_;
   const RunningTime& time_;
 };
 

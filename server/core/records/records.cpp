@@ -32,6 +32,8 @@ void Records::commit(Slot& slot, Record record, Times times, Cause cause, Action
 
 void Records::end(Slot& slot, Record record, Cause cause) {
   date_own_writes(slot, record);
+  slot.evidence.reset();
+  catalog_.set_doubt(slot, Doubt::none);
   Times times = slot.entry->times;
   times.evicted_ms = times.updated_ms = time_.wall_ms();
   times.renewed_ms = slot.lease.renewed_ms();
@@ -63,21 +65,24 @@ void Records::replace_quietly(Slot& slot, Record record) {
 
 void Records::set_lease_state(Slot& slot, LeaseState state, Circumstance circumstance) {
   catalog_.set_lease_state(slot, state, static_cast<std::uint32_t>(time_.wall_ms() / 1000));
-  if (state != LeaseState::ok || slot.port.is_on_silent_host()) return;
-  presume_dead(slot, false, circumstance);
-  if (slot.entry->standing.doubt != Doubt::none) show_doubt(slot);
+  if (state == LeaseState::ok && slot.evidence != Evidence::host_silent)
+    set_verdict(slot, std::nullopt, /*is_hidden=*/false, Doubt::none, circumstance);
 }
 
-void Records::presume_dead(Slot& slot, bool dead, Circumstance circumstance) {
-  if (!slot.live || slot.entry->presumed_dead() == dead) return;
-  const auto now_s = static_cast<std::uint32_t>(std::max<WallMs>(time_.wall_ms() / 1000, 1));
-  publish_decision(slot, dead ? Cause::unreachable : Cause::reachable_again, circumstance, dead ? now_s : 0);
-}
-
-void Records::show_doubt(Slot& slot) {
-  if (!slot.live || !slot.entry->is_up_or_idle()) return;
-  if (const Doubt doubt = doubt_to_show(slot); doubt != slot.entry->standing.doubt)
-    publish_decision(slot, Cause::changed, doubt == Doubt::none ? Circumstance::undoubted : Circumstance::doubted);
+void Records::set_verdict(Slot& slot, std::optional<Evidence> evidence, bool is_hidden, Doubt doubt,
+                          Circumstance circumstance) {
+  if (!slot.live) return;
+  const bool is_doubt_new = slot.lateness.doubt() != doubt || !evidence;
+  slot.evidence = evidence;
+  catalog_.set_doubt(slot, doubt);
+  if (slot.entry->presumed_dead() != is_hidden) {
+    const auto now_s = static_cast<std::uint32_t>(std::max<WallMs>(time_.wall_ms() / 1000, 1));
+    publish_decision(slot, is_hidden ? Cause::unreachable : Cause::reachable_again, circumstance,
+                     is_hidden ? now_s : 0);
+  }
+  if (!is_doubt_new || !slot.entry->is_up_or_idle()) return;
+  if (const Doubt shown = doubt_to_show(slot); shown != slot.entry->standing.doubt)
+    publish_decision(slot, Cause::changed, shown == Doubt::none ? Circumstance::undoubted : Circumstance::doubted);
 }
 
 void Records::settle_reserves() {
@@ -105,9 +110,9 @@ void Records::drop_views_of(const Key& key) {
   if (Slot* slot = find(key); slot != nullptr && slot->live) catalog_.replace(*slot, slot->entry, /*live=*/true);
 }
 
-void Records::set_suspicion(Slot& slot, Suspicion suspicion) {
+void Records::set_succession(Slot& slot, Succession succession) {
   auto entry = std::make_shared<Entry>(*slot.entry);
-  entry->suspicion = suspicion;
+  entry->succession = succession;
   catalog_.replace(slot, std::move(entry), /*live=*/true);
 }
 
@@ -121,10 +126,11 @@ void Records::publish(Slot& slot, Record record, Times times, Cause cause, Actio
   entry->action = action;
   entry->presumed_dead_s = presumed_dead_s;
   if (entry->presumed_dead())
-    entry->had_silent_host = slot.entry->presumed_dead() ? slot.entry->had_silent_host : slot.port.is_on_silent_host();
+    entry->had_silent_host =
+        slot.entry->presumed_dead() ? slot.entry->had_silent_host : slot.evidence == Evidence::host_silent;
   entry->visible = entry->presumed_dead() ? Status::down : visible_status(entry->record);
   const bool live = action != Action::deleted;
-  if (live && is_checked(entry->record)) entry->suspicion = slot.entry->suspicion;
+  if (live && is_checked(entry->record)) entry->succession = slot.entry->succession;
   if (live) set_standing(catalog_, slot, *entry);
 
   EntryPtr earlier = slot.live ? slot.entry : nullptr;
@@ -165,15 +171,16 @@ void Records::store(Slot& slot, Record record, bool live) {
 
 void Records::replace(Slot& slot, EntryPtr entry, bool live) {
   const auto is_stored = [](const Record& record) {
-    return is_durable(record) || is_deregistered(record) ||
+    return is_durable(record) || is_deregistered(record) || (record.registration && is_unreachable(record)) ||
            (record.extensions && record.registration && last_failure(record));
   };
   // A heartbeat need not say which registration it renews, so it would keep the older one of a snapshot alive for good.
-  const auto changes_payload = [&before = slot.entry->record.registration, &after = entry->record.registration] {
-    return before && after && before->payload && after->payload && before->payload != after->payload &&
-           *before->payload != *after->payload;
+  const auto changes_registration = [&before = slot.entry->record.registration, &after = entry->record.registration] {
+    if (!before || !after || !before->payload || !after->payload) return false;
+    return before->reported != after->reported ||
+           (before->payload != after->payload && *before->payload != *after->payload);
   };
-  if (tracks_unsaved_ && (is_stored(entry->record) || is_stored(slot.entry->record) || changes_payload())) {
+  if (tracks_unsaved_ && (is_stored(entry->record) || is_stored(slot.entry->record) || changes_registration())) {
     if (newest(entry->record))
       unsaved_[entry->key()] = entry;
     else

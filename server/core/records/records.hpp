@@ -92,20 +92,20 @@ class Records {
     else
       modify(slot, std::move(record), cause);
   }
-  /// A lease that is ok again ends the presumption that its instance is dead.
+  /// A lease that is ok again ends the presumption that its instance is dead, unless its host is silent.
   void set_lease_state(Slot& slot, LeaseState state, Circumstance circumstance = Circumstance::none);
   /// For an instance that is about to end. It stays presumed dead until then.
   void drop_lease_state(Slot& slot) { catalog_.set_lease_state(slot, LeaseState::ok, slot.lateness.since_s()); }
-  /// Shows an instance that is UP as DOWN, or ends that. The record stays as it is. Precondition: its lease is overdue.
-  void presume_dead(Slot& slot, bool dead, Circumstance circumstance = Circumstance::none);
-  /// Call it after Lateness::doubt() has changed. Readers are told only if the service has a reserve.
-  void show_doubt(Slot& slot);
+  /// Keeps the evidence of a verdict. With `is_hidden`, it shows an instance that is UP as DOWN, and the record stays
+  /// as it is. Readers are told of the doubt only if the service has a reserve.
+  void set_verdict(Slot& slot, std::optional<Evidence> evidence, bool is_hidden, Doubt doubt,
+                   Circumstance circumstance);
   /// Lets each reserve begin or cease to be idle, if changes of other instances call for that.
   void settle_reserves();
   void set_silent_own(std::string_view service, std::size_t count) { catalog_.set_silent_own(service, count); }
   void set_most_have_failed(std::string_view service, bool have) { catalog_.set_most_have_failed(service, have); }
   /// Precondition: the instance is live and checked.
-  void set_suspicion(Slot& slot, Suspicion suspicion);
+  void set_succession(Slot& slot, Succession succession);
   /// Whether a service has lost its last instance that is UP while others are presumed dead, since the last call.
   bool take_emptied() { return std::exchange(emptied_, false); }
 
@@ -146,7 +146,8 @@ class Records {
   /// Returns a delta view if the log has dropped changes early. It lists all live instances after `ended`.
   DeltaViewPtr delta_view_of_all(std::vector<EntryPtr> ended) const;
 
-  /// From now on, collects each change of a record that is durable, deregistered or has a failure, or was so before.
+  /// From now on, collects each change of a record that is durable, deregistered or has a failure, or was so before,
+  /// and each change of the data or the status that an instance has registered.
   void track_unsaved() { tracks_unsaved_ = true; }
   /// Their latest entries. The caller removes those that it saves.
   std::map<Key, EntryPtr>& unsaved() { return unsaved_; }

@@ -58,7 +58,7 @@ struct ConnectionClosed {
   bool by_client = true;  ///< false if this node closed it
 };
 
-/// A connection from this address has not answered TCP's keep-alive for SilenceSignals::silence_at_signal, or the same
+/// A connection from this address has not answered TCP's keep-alive for silence_at_signal, or the same
 /// connection answers again. Not needed if Node::watches() is false.
 struct HostSilence {
   std::string address;

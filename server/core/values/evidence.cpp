@@ -43,7 +43,8 @@ constexpr std::array<EvidenceWords, 19> evidence_words{{
     {"check_passed", "its check passes, but a newer instance at its address and port may be the one that responds"},
     {"succeeded", "a newer instance has taken its address and port, and may be the one that passes its check"},
     {"check_unknown", "only a later release can run its check, so it keeps the status that such a node has given it"},
-    {"not_checked", "it has neither a lease nor a check, so it keeps its status until it is deregistered"},
+    {"not_checked",
+     "it has neither a lease nor a check, so it keeps its status until it is deregistered, or its host is dead"},
 }};
 static_assert(evidence_words.size() == static_cast<std::size_t>(Evidence::not_checked) + 1);
 
@@ -67,7 +68,7 @@ std::string_view reason_of(ProbeObstacle obstacle) {
       return "it has registered no port";
     case ProbeObstacle::no_ip_address:
       return "its address is not the IP address of a host";
-    case ProbeObstacle::no_witness:
+    case ProbeObstacle::no_peer:
       return "this node has no link to a second node, which must confirm a crash";
     case ProbeObstacle::other_address:
       return "it calls from another address than it has registered, and crash_detection.allow does not list its "
@@ -76,7 +77,7 @@ std::string_view reason_of(ProbeObstacle obstacle) {
       return "it has registered a loopback address, and crash_detection.allow does not list that";
     case ProbeObstacle::closed_port:
       return "its home node could not connect to a registered port, or the connection was closed at once";
-    case ProbeObstacle::closed_to_witness:
+    case ProbeObstacle::closed_to_peer:
       return "the second node, which must confirm a crash, could not connect to its port, or may not";
     case ProbeObstacle::queued:
       return "it waits for its first probe, since more instances are new than crash_detection.probes_per_second allows";

@@ -37,7 +37,7 @@ enum class Evidence : std::uint8_t {
 };
 
 /// What follows if another instance seems to have taken the address and port. See successors.hpp.
-enum class Suspicion : std::uint8_t { none, warns, hides };
+enum class Succession : std::uint8_t { none, warns, hides };
 
 /// The name in the API.
 std::string_view to_string(Evidence evidence);

@@ -11,29 +11,28 @@
 
 namespace muster::core {
 
-/// The address and port at which an instance accepts connections.
+/// The address and port at which an instance accepts connections. Without a port, it is the host.
 struct ProbeTarget {
   std::string address;  ///< IP address
   std::uint16_t port = 0;
 
   bool operator==(const ProbeTarget&) const = default;
+  bool is_host() const { return port == 0; }
   std::string text() const;  ///< "10.0.0.5:8080", or "[2001:db8::5]:8080"
 };
 
 using peer::ProbeResult;
 
-/// Asks the caller of Node::handle() to connect to a port: `attempts` times, 100 ms apart, or until one attempt is not
-/// refused. It then sends `Probed` with the same id.
+/// Asks the caller of Node::handle() to connect to a port, or to ping a host. It then sends `Probed` with the same id.
 struct Probe {
   std::uint64_t id = 0;
   ProbeTarget target;
-  unsigned attempts = 1;
   /// Whether a connection that is closed at once counts as `connected`. Usually it does not, since a proxy without a
   /// server does that. But it shows that the host runs.
   bool is_for_host = false;
 };
 
-/// The result of a Probe: that of the last attempt.
+/// The result of a Probe. Any answer to a ping is `connected`.
 struct Probed {
   std::uint64_t id = 0;
   ProbeResult result = ProbeResult::unknown;
@@ -42,7 +41,7 @@ struct Probed {
 
 /// Counters of the crash detection since the start.
 struct CrashCounters {
-  std::uint64_t probes = 0;       ///< including those for other nodes
+  std::uint64_t probes = 0;       ///< of ports
   std::uint64_t unreachable = 0;  ///< instances that this node found unreachable
 };
 

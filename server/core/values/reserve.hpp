@@ -27,7 +27,7 @@ class Standings {
   // These return whether the answers of is_idle() may have changed.
   bool add(const Entry& entry);
   bool remove(const Entry& entry);
-  /// The number of the service's own instances that do not respond: see PartialOutages.
+  /// The number of the service's own instances that do not respond: see Liveness::tell_reserves().
   bool set_silent(std::size_t count);
   /// Whether most of its own instances have failed: see FailedMajorities.
   bool set_most_have_failed(bool have) { return std::exchange(have_most_failed_, have) != have; }

@@ -62,8 +62,8 @@ struct Entry {
   Times times;
   Status visible = Status::up;
   Action action = Action::added;
-  Suspicion suspicion : 2 = Suspicion::none;  ///< of a checked instance; it is no content, and changes no revision
-  bool had_silent_host : 1 = false;           ///< that is why it was presumed dead
+  Succession succession : 2 = Succession::none;  ///< of a checked instance; it is no content, and changes no revision
+  bool had_silent_host : 1 = false;              ///< that is why it was presumed dead
   Standing standing = {};
   /// Since when this node shows it as DOWN although the record says UP, by the wall clock; or 0. See liveness.hpp.
   std::uint32_t presumed_dead_s = 0;

@@ -19,7 +19,6 @@ using boost::system::error_code;
 using peer::ProbeResult;
 
 constexpr std::chrono::milliseconds connect_max{500};
-constexpr std::chrono::milliseconds between_attempts{100};
 /// A proxy without a server behind it accepts a connection and closes it at once.
 constexpr std::chrono::milliseconds proxy_closes_within{50};
 /// Each probe needs a file descriptor.
@@ -33,16 +32,15 @@ struct Prober::Shared {
   bool stopped = false;
 };
 
-/// The attempts of one call of probe(). It lives until its last callback.
+/// One call of probe(). It lives until its last callback.
 class Prober::Attempt : public std::enable_shared_from_this<Attempt> {
  public:
-  Attempt(boost::asio::io_context& loop, std::shared_ptr<Shared> shared, tcp::endpoint target, unsigned attempts,
-          Done done, ProbeResult if_closed)
+  Attempt(boost::asio::io_context& loop, std::shared_ptr<Shared> shared, tcp::endpoint target, Done done,
+          ProbeResult if_closed)
       : socket_(loop),
         timer_(loop),
         shared_(std::move(shared)),
         target_(std::move(target)),
-        attempts_(attempts),
         done_(std::move(done)),
         if_closed_(if_closed) {
     ++shared_->open;
@@ -93,13 +91,6 @@ class Prober::Attempt : public std::enable_shared_from_this<Attempt> {
     socket_.close(ignored);
     timer_.cancel();
     if (shared_->stopped) return;
-    if (result == ProbeResult::refused && --attempts_ > 0) {
-      timer_.expires_after(between_attempts);
-      timer_.async_wait([self = shared_from_this()](const error_code& error) {
-        if (!error && !self->shared_->stopped) self->begin();
-      });
-      return;
-    }
     std::exchange(done_, nullptr)(result);
   }
 
@@ -107,7 +98,6 @@ class Prober::Attempt : public std::enable_shared_from_this<Attempt> {
   boost::asio::steady_timer timer_;
   std::shared_ptr<Shared> shared_;
   tcp::endpoint target_;
-  unsigned attempts_;
   Done done_;  ///< null when the result is known
   ProbeResult if_closed_;
 };
@@ -118,8 +108,7 @@ Prober::~Prober() {
   shared_->stopped = true;
 }
 
-void Prober::probe(const std::string& address, std::uint16_t port, unsigned attempts, Done done,
-                   ProbeResult if_closed) {
+void Prober::probe(const std::string& address, std::uint16_t port, Done done, ProbeResult if_closed) {
   error_code error;
   const auto ip = boost::asio::ip::make_address(address, error);
   if (error || shared_->open >= open_max) {
@@ -128,8 +117,7 @@ void Prober::probe(const std::string& address, std::uint16_t port, unsigned atte
     });
     return;
   }
-  const auto attempt =
-      std::make_shared<Attempt>(loop_, shared_, tcp::endpoint(ip, port), attempts, std::move(done), if_closed);
+  const auto attempt = std::make_shared<Attempt>(loop_, shared_, tcp::endpoint(ip, port), std::move(done), if_closed);
   boost::asio::post(loop_, [attempt] { attempt->begin(); });
 }
 

@@ -23,10 +23,9 @@ class Prober {
   Prober(const Prober&) = delete;
   Prober& operator=(const Prober&) = delete;
 
-  /// Connects up to `attempts` times, 100 ms apart, until one attempt is not refused. Calls `done` later with the last
-  /// result, unless this object is destroyed before. If this host itself lacks something, such as file descriptors,
-  /// there is no result. A connection that is closed at once gives `if_closed`.
-  void probe(const std::string& address, std::uint16_t port, unsigned attempts, Done done,
+  /// Calls `done` later with the result, unless this object is destroyed before. If this host itself lacks something,
+  /// such as file descriptors, there is no result. A connection that is closed at once gives `if_closed`.
+  void probe(const std::string& address, std::uint16_t port, Done done,
              peer::ProbeResult if_closed = peer::ProbeResult::unknown);
 
  private:

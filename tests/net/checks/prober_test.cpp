@@ -24,10 +24,9 @@ struct World {
   tcp::acceptor acceptor{loop, tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0)};
   std::uint16_t port = acceptor.local_endpoint().port();
 
-  ProbeResult result(unsigned attempts = 1, ProbeResult if_closed = ProbeResult::unknown) {
+  ProbeResult result(ProbeResult if_closed = ProbeResult::unknown) {
     std::optional<ProbeResult> out;
-    prober.probe(
-        "127.0.0.1", port, attempts, [&](std::optional<ProbeResult> result) { out = result; }, if_closed);
+    prober.probe("127.0.0.1", port, [&](std::optional<ProbeResult> result) { out = result; }, if_closed);
     REQUIRE(run_until(loop, [&] { return out.has_value(); }));
     return *out;
   }
@@ -46,17 +45,10 @@ TEST_CASE("a probe connects to a server, also to one that is stopped or sends th
   CHECK(world.result() == ProbeResult::connected);
 }
 
-TEST_CASE("a closed port refuses a probe, unless a server returns between two attempts") {
+TEST_CASE("a closed port refuses a probe") {
   World world;
   world.acceptor.close();
-  CHECK(world.result(3) == ProbeResult::refused);
-  std::optional<ProbeResult> out;
-  world.prober.probe("127.0.0.1", world.port, 50, [&](std::optional<ProbeResult> result) { out = result; });
-  run_for(world.loop, std::chrono::milliseconds(150));
-  CHECK_FALSE(out);
-  world.acceptor = tcp::acceptor(world.loop, tcp::endpoint(boost::asio::ip::address_v4::loopback(), world.port));
-  REQUIRE(run_until(world.loop, [&] { return out.has_value(); }));
-  CHECK(*out == ProbeResult::connected);
+  CHECK(world.result() == ProbeResult::refused);
 }
 
 TEST_CASE("a proxy that accepts and closes at once proves nothing") {
@@ -68,7 +60,7 @@ TEST_CASE("a proxy that accepts and closes at once proves nothing") {
 TEST_CASE("a server that accepts and closes at once shows that its host runs") {
   World world;
   world.acceptor.async_accept([](const boost::system::error_code&, tcp::socket) {});
-  CHECK(world.result(1, ProbeResult::connected) == ProbeResult::connected);
+  CHECK(world.result(ProbeResult::connected) == ProbeResult::connected);
 }
 
 TEST_CASE("a host that has no free file descriptor cannot tell whether a port is closed") {
@@ -79,7 +71,7 @@ TEST_CASE("a host that has no free file descriptor cannot tell whether a port is
   const rlimit none{0, before.rlim_max};
   REQUIRE(::setrlimit(RLIMIT_NOFILE, &none) == 0);
   std::optional<std::optional<ProbeResult>> result;
-  world.prober.probe("127.0.0.1", world.port, 1, [&](std::optional<ProbeResult> got) { result.emplace(got); });
+  world.prober.probe("127.0.0.1", world.port, [&](std::optional<ProbeResult> got) { result.emplace(got); });
   const bool ended = run_until(world.loop, [&] { return result.has_value(); });
   REQUIRE(::setrlimit(RLIMIT_NOFILE, &before) == 0);
   REQUIRE(ended);
@@ -91,8 +83,8 @@ TEST_CASE("a prober that is destroyed calls nobody") {
   bool called = false;
   {
     net::Prober prober(world.loop);
-    prober.probe("127.0.0.1", world.port, 1, [&](std::optional<ProbeResult>) { called = true; });
-    prober.probe("not an address", world.port, 1, [&](std::optional<ProbeResult>) { called = true; });
+    prober.probe("127.0.0.1", world.port, [&](std::optional<ProbeResult>) { called = true; });
+    prober.probe("not an address", world.port, [&](std::optional<ProbeResult>) { called = true; });
   }
   CHECK(world.result() == ProbeResult::connected);
   CHECK_FALSE(called);

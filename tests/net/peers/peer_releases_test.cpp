@@ -52,10 +52,11 @@ TEST_CASE("a node of 0.7.0 is accepted, and so is a later one without port notes
   CHECK(test::run_until(loop, [&] { return node.has({2, 1}); }));
 }
 
-TEST_CASE("a node announces every capability by which 0.7.0 decides what to send it", "[net]") {
+TEST_CASE("a node announces the capabilities of the messages that it reads from 0.7.0", "[net]") {
   const peer::Hello hello = net::hello_of(test::identity(1), std::nullopt);
   CHECK_THAT(hello.capabilities, Catch::Contains(capabilities_of_0_6()));
-  CHECK_THAT(hello.capabilities, Catch::Contains(Capabilities{"port-notes", "since-0.8"}));
+  CHECK_THAT(hello.capabilities, Catch::VectorContains(std::string("since-0.8")));
+  CHECK_THAT(hello.capabilities, !Catch::VectorContains(std::string("port-notes")));  // it would wait for replies
 }
 
 }  // namespace muster

@@ -25,10 +25,7 @@ const Trouble troubles[] = {
     {"a pool closes idle connections", [](Programs&) {}},
     {"the program is stopped", [](Programs& all) { all.programs[0]->freeze(); }},
     {"a firewall rejects this node", [](Programs& all) { all.programs[0]->rejected = {0}; }},
-    {"a firewall rejects the second node",
-     [](Programs& all) {
-       all.programs[0]->rejected = {1, 2};
-     }},
+    {"a firewall rejects the second node", [](Programs& all) { all.programs[0]->rejected = {1, 2}; }},
     {"a firewall rejects all nodes, and connections stay open",
      [](Programs& all) { all.programs[0]->rejected = everybody; }, false},
     {"the home node stands still",
@@ -142,6 +139,48 @@ TEST_CASE("a whole service that has crashed while all nodes were down is DOWN on
   for (const std::size_t i : all.cluster.members()) all.cluster.machine(i).start();
   all.cluster.run_for(12s);
   for (const auto& program : all.programs) CHECK(all.all_show(program->id(), Status::down));
+}
+
+TEST_CASE("up to half of a service is DOWN everywhere within a second if it is killed together") {
+  ClusterOptions options;
+  options.machines = GENERATE(1U, 3U, 5U);
+  const auto [size, killed] = GENERATE(table<std::size_t, std::size_t>({{20, 5}, {20, 8}, {20, 10}, {200, 100}}));
+  Programs all(size, options);
+  for (std::size_t i = 0; i < size; ++i) {
+    all.programs[i]->move(i % all.cluster.size());
+    all.programs[i]->start();
+  }
+  all.cluster.run_for(11s);
+  for (std::size_t i = 0; i < killed; ++i) {
+    all.programs[i]->kill();
+    all.cluster.run_for(2ms);
+  }
+  all.cluster.run_for(1s);
+  CAPTURE(options.machines, size, killed);
+  for (std::size_t i = 0; i < size; ++i)
+    CHECK(all.all_show(all.programs[i]->id(), i < killed ? Status::down : Status::up));
+}
+
+TEST_CASE("within 2 s of its start, a node that was killed is right about what has crashed and recovered") {
+  ClusterOptions options;
+  options.machines = GENERATE(1U, 3U);
+  options.settings.has_disk = true;
+  Programs all(4, options);
+  for (const auto& program : all.programs) program->start();
+  all.cluster.run_for(6s);
+  all.programs[0]->kill();
+  all.cluster.run_for(1s);
+  for (const std::size_t i : all.cluster.members()) all.cluster.machine(i).save();
+  all.programs[0]->start();
+  all.programs[1]->kill();
+  all.cluster.run_for(1s);
+  for (const std::size_t i : all.cluster.members()) all.cluster.machine(i).kill();
+  all.programs[2]->kill();
+  for (const auto& program : all.programs) program->freeze();  // no heartbeat tells the nodes
+  for (const std::size_t i : all.cluster.members()) all.cluster.machine(i).start();
+  all.cluster.run_for(2s);
+  for (const char* id : {"0", "3"}) CHECK(all.all_show(id, Status::up));
+  for (const char* id : {"1", "2"}) CHECK(all.all_show(id, Status::down));
 }
 
 TEST_CASE("more new programs than the limit for probes wait for the second node, and all their crashes are found") {
@@ -283,16 +322,15 @@ TEST_CASE("a crash is found at the secure port if only that is open") {
 }
 
 TEST_CASE("every node tells why an instance cannot be probed, until it can") {
-  const bool only_witness = GENERATE(false, true);
   Programs all;
   const auto expect = [&all](core::ProbeObstacle obstacle) {
     for (std::size_t i = 0; i < 3; ++i)
       CHECK(all.cluster.machine(i).ask(core::ReadInstance{key("0")})->state.not_probed.obstacle == obstacle);
   };
-  all.programs[0]->rejected = only_witness ? std::set<std::size_t>{1, 2} : everybody;
+  all.programs[0]->rejected = everybody;
   all.programs[0]->start();
   all.cluster.run_for(1s);
-  expect(only_witness ? core::ProbeObstacle::closed_to_witness : core::ProbeObstacle::closed_port);
+  expect(core::ProbeObstacle::closed_port);
   all.programs[0]->rejected.clear();
   all.cluster.run_for(Program::interval);
   expect(core::ProbeObstacle::none);

@@ -59,7 +59,7 @@ void EffectsHash::add(const core::Effects& effects) {
   for (const core::NodeChange& change : effects.nodes)
     mix(change.node, change.reach, change.known, change.away.count(), change.leases);
   for (const auto& [to, message] : effects.messages) mix(to ? to->node : 0, to ? to->boot : 0, peer::encode(message));
-  for (const core::Probe& probe : effects.probes) mix(probe.id, probe.target.text(), probe.attempts);
+  for (const core::Probe& probe : effects.probes) mix(probe.id, probe.target.text());
   for (const auto& [id, target] : effects.checks)
     mix(id, target.address, target.host_name, target.port, target.tls, target.stands_in, target.timeout().count());
 }

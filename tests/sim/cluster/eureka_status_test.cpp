@@ -214,6 +214,8 @@ TEST_CASE("no override to UP hides a crash") {
   all.expect(Status::down, {});
   if (when == "before") CHECK(all.accusations() == all.cluster.size());
   all.renew(0);
+  // The node that was cut off has noted the closed port in the record, so the home node now notes the heartbeat.
+  if (when == "at a node that is cut off") all.cluster.run_for(50ms);
   all.expect(Status::up, {});
 }
 

@@ -287,17 +287,27 @@ TEST_CASE("nothing is hidden while most of a service is in doubt, nor while its 
   CHECK(zones.accusations() == 0);
 }
 
-TEST_CASE("nothing is presumed dead with a floor of 100 percent, or without self-preservation") {
+TEST_CASE("nothing is presumed dead with a floor of 100 percent") {
   ClusterOptions options;
-  if (GENERATE(true, false))
-    options.settings.self_preservation.floor_percent = 100;
-  else
-    options.settings.self_preservation.enabled = false;
+  options.settings.self_preservation.floor_percent = 100;
   Zones zones(6, options);
   zones.start();
   zones.lose_zone(0);
   zones.cluster.run_for(2min);
   CHECK(zones.accusations() == 0);
+}
+
+TEST_CASE("dead hosts are found without self-preservation too") {
+  ClusterOptions options;
+  options.settings.self_preservation.enabled = false;
+  Zones zones(6, options);
+  zones.start();
+  zones.lose_zone(0);
+  zones.cluster.run_for(7s);
+  for (const std::size_t node : {1u, 2u}) {
+    CHECK(zones.evidence(node, "0") == Evidence::host_silent);
+    CHECK(zones.up_at(node) == 4);
+  }
 }
 
 TEST_CASE("a small service that cannot renew is kept while its ports are open, until the time limit") {

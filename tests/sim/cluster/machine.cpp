@@ -114,15 +114,11 @@ core::Effects Machine::handle(core::Event event) {
 
 /// Connects as the prober of the daemon does.
 void Machine::probe(const core::Probe& probe, std::uint64_t boot) {
-  const core::ProbeResult result = connect_ ? connect_(probe.target) : core::ProbeResult::unknown;
-  const bool again = result == core::ProbeResult::refused && probe.attempts > 1;
-  const Time delay = again                                                                      ? 100ms
-                     : result == core::ProbeResult::unknown && has_route_(probe.target.address) ? 500ms
-                                                                                                : 1ms;
-  schedule_.after(delay, [this, next = probe, boot, result, again]() mutable {
-    if (!alive() || settings_.origin.boot != boot) return;
-    --next.attempts;
-    again ? this->probe(next, boot) : deliver(core::Probed{next.id, result});
+  core::ProbeResult result = connect_ ? connect_(probe.target) : core::ProbeResult::unknown;
+  if (probe.target.is_host() && result == core::ProbeResult::refused) result = core::ProbeResult::connected;
+  const Time delay = result == core::ProbeResult::unknown && has_route_(probe.target.address) ? 500ms : 1ms;
+  schedule_.after(delay, [this, id = probe.id, boot, result] {
+    if (settings_.origin.boot == boot) deliver(core::Probed{id, result});
   });
 }
 

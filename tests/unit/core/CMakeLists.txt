@@ -33,8 +33,16 @@ muster_test_program(unit_core TEST unit_core LABELS unit
     leases/self_preservation_test.cpp
   BATCH
     catalog/other_hosts_test.cpp
-    health/crash_detector_test.cpp
-    health/departures_test.cpp
+    health/census_test.cpp
+    health/connections_test.cpp
+    health/failure_detector_test.cpp
+    health/liveness_test.cpp
+    health/pings_test.cpp
+    health/ports_test.cpp
+    health/prober_test.cpp
+    health/suspect_test.cpp
+    health/suspects_test.cpp
+    health/sweeps_test.cpp
     health/verdict_test.cpp
     node/lowered_limits_test.cpp
     node/memory_budget_test.cpp

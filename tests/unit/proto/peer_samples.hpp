@@ -143,15 +143,13 @@ inline std::vector<peer::Message> a_message_of_every_kind() {
       peer::Repair{5, records, {1, 0xffffffffffffffff}},
       peer::Report{{a_preservation()}, {{node_b.node, "10.0.0.2:8761", 1795000000000}}},
       peer::Release{model::ScopeKind::subnet, "10.0.0.0/24", "10.0.0.9"},
-      peer::ProbeRequest{7, {"orders", "w1"}, 3, true},
-      peer::ProbeResponse{7, peer::ProbeResult::refused},
-      peer::OpenPorts{{{{"orders", "w1"}, {true, false, true}}, {{"orders", "w2"}, {false, true, false, true}}}},
       peer::CheckNotes{
           {{{"orders", "w1"},
             {peer::CheckStep::verdict, 1, 2, {model::CheckOutcome::http_status, 503, "10.0.0.5"}, 3, 4, 5}}}},
       peer::StoreRequest{7, records},
       peer::StoreResponse{7, true},
-      peer::PortNotes{{{{"orders", "w1"}, {peer::PortStep::hidden, 0xffffffffffffffff, true, false}}}},
+      peer::PortReports{{{{"orders", "w1"},
+                          {peer::PortState::silent, 0xffffffffffffffff, true, false, true, false, true, false, 3500}}}},
   };
 }
 
@@ -243,17 +241,8 @@ inline bool same(const peer::Report& a, const peer::Report& b) {
 inline bool same(const peer::Release& a, const peer::Release& b) {
   return std::tie(a.kind, a.name, a.by) == std::tie(b.kind, b.name, b.by);
 }
-inline bool same(const peer::ProbeRequest& a, const peer::ProbeRequest& b) {
-  return std::tie(a.id, a.key, a.attempts, a.second_port) == std::tie(b.id, b.key, b.attempts, b.second_port);
-}
-inline bool same(const peer::ProbeResponse& a, const peer::ProbeResponse& b) {
-  return std::tie(a.id, a.result) == std::tie(b.id, b.result);
-}
-inline bool same(const peer::OpenPorts& a, const peer::OpenPorts& b) {
-  return a.ports == b.ports;
-}
-inline bool same(const peer::PortNotes& a, const peer::PortNotes& b) {
-  return a.notes == b.notes;
+inline bool same(const peer::PortReports& a, const peer::PortReports& b) {
+  return a.reports == b.reports;
 }
 inline bool same(const peer::CheckNotes& a, const peer::CheckNotes& b) {
   return a.notes == b.notes;

@@ -29,7 +29,7 @@ SegmentFacts::SegmentFacts(const core::Segment& segment) : segment_(segment) {
     facts.eureka = !document.payload().native;
     const model::PackedChecks& checks = document.payload().checks;
     facts.probed = !checks.empty() && checks.first().kind != model::CheckKind::ttl;
-    facts.suspected = entry->suspicion != core::Suspicion::none;
+    facts.suspected = entry->succession != core::Succession::none;
     facts.reserve = entry->standing.rank != core::Rank::own;
     facts.idle = entry->standing.is_idle;
     runs_.back().counts.add(facts);

@@ -28,13 +28,13 @@ TEST_CASE("an unplugged host that keeps a connection is hidden within 7 s, and s
   CHECK(site.hides_throughout(100s, {}));
 }
 
-TEST_CASE("a dead host with only checks is hidden within their interval and 7 s") {
+TEST_CASE("a dead host with only checks is hidden within 8 s") {
   WatchedSite site({.seed = GENERATE(1u, 2u, 3u), .services = {2, 10}, .health = Health::check});
   for (Instance& instance : site.instances()) instance.close_connections();
   const Instances dead = numbers({0, 2, 3, 4});
   site.unplug(dead, 300s);
   const Time back = site.nodes().now() + 300s;
-  REQUIRE(site.hides_within(17s, dead));
+  REQUIRE(site.hides_within(8s, dead));
   CHECK(site.hides_throughout(back - site.nodes().now(), dead));
   CHECK(site.hides_within(3s, {}));
 }
@@ -234,7 +234,7 @@ TEST_CASE("a single node that restarts hides a silent host again soon") {
   site.nodes().stop(0);
   site.nodes().start(0, DiskFate::newest);
   while (site.nodes().machine(0).node().state() != core::NodeState::ready) site.run_for(100ms);
-  CHECK(site.hides_within(site.options().health == Health::lease ? 2s : 17s, numbers({0})));
+  CHECK(site.hides_within(site.options().health == Health::lease ? 2s : 5s, numbers({0})));
   CHECK(site.hides_throughout(100s, numbers({0})));
 }
 

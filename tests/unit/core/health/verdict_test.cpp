@@ -13,37 +13,46 @@ namespace muster::core {
 namespace {
 
 struct VerdictRow {
-  std::vector<Proof> proofs;
+  std::vector<Monitor> monitors;
   std::vector<Observations> seen;
   std::vector<FailOpen> services = {FailOpen::no, FailOpen::too_many_fail, FailOpen::none_serves, FailOpen::always};
 };
 
 std::vector<VerdictRow> verdict_rows() {
-  using enum Sign;
+  using enum Condition;
   using enum FailOpen;
-  const std::vector lease{Proof::lease}, check{Proof::check}, both{Proof::lease, Proof::check};
-  const Observations silent{.sign = missing, .port = Port::silent}, refused{.sign = missing, .port = Port::refused};
+  const std::vector lease{Monitor::lease}, check{Monitor::check}, both{Monitor::lease, Monitor::check};
+  const Observations silent{.condition = missing, .port = Port::silent},
+      refused{.condition = missing, .port = Port::refused};
   const auto earlier = [](Observations seen) {
     seen.was_found_dead = true;
     return seen;
   };
-  const auto followed = [](Observations seen, Suspicion suspicion = Suspicion::hides) {
-    seen.suspicion = suspicion;
+  const auto followed = [](Observations seen, Succession succession = Succession::hides) {
+    seen.succession = succession;
     return seen;
   };
   return {
-      {lease, {{.sign = failed}, followed({.sign = failed})}},
-      {lease, {followed(earlier(silent)), followed({.sign = late, .port = Port::open}), followed({.sign = expired})}},
-      {check, {followed({.sign = failed})}},
-      {check, {{.sign = failed}, followed({.sign = failed}, Suspicion::warns)}},
-      {check, {{.sign = pending}}},
-      {both, {{.sign = on_time, .is_on_silent_host = true}, {.sign = late, .is_on_silent_host = true}}},
-      {both, {{.sign = on_time}, followed({.sign = on_time}), followed({.sign = on_time}, Suspicion::warns)}},
-      {{Proof::none}, {{.sign = on_time}}},
-      {{Proof::unknown_check}, {{.sign = on_time}}},
-      {both, {{.sign = late}, {.sign = late, .port = Port::silent}}},
-      {lease, {{.sign = expired, .port = Port::open}}},
-      {lease, {{.sign = expired}}},
+      {lease,
+       {{.condition = failed},
+        followed({.condition = failed}),
+        {.finding = Finding::refused},
+        {.finding = Finding::departed}}},
+      {lease,
+       {followed(earlier(silent)), followed({.condition = late, .port = Port::open}),
+        followed({.condition = expired})}},
+      {check, {followed({.condition = failed})}},
+      {check, {{.condition = failed}, followed({.condition = failed}, Succession::warns)}},
+      {check, {{.condition = pending}}},
+      {{Monitor::lease, Monitor::check, Monitor::none},
+       {{.condition = on_time, .finding = Finding::silent}, {.condition = late, .finding = Finding::silent}}},
+      {both,
+       {{.condition = on_time}, followed({.condition = on_time}), followed({.condition = on_time}, Succession::warns)}},
+      {{Monitor::none}, {{.condition = on_time}}},
+      {{Monitor::unknown_check}, {{.condition = on_time}}},
+      {both, {{.condition = late}, {.condition = late, .port = Port::silent}}},
+      {lease, {{.condition = expired, .port = Port::open}}},
+      {lease, {{.condition = expired}}},
       {both, {silent, earlier(silent), earlier(refused)}, {always}},
       {both, {earlier(silent)}, {none_serves}},
       {both, {earlier(silent), earlier(refused)}, {no, too_many_fail}},
@@ -55,12 +64,12 @@ std::vector<VerdictRow> verdict_rows() {
 /// All cells but the first, which describes the situation in words.
 std::string cells_of(const VerdictRow& row) {
   std::set<std::string> with_lease, with_check, gets_calls;
-  for (const Proof proof : row.proofs) {
+  for (const Monitor monitor : row.monitors) {
     for (Observations seen : row.seen) {
-      seen.proof = proof;
+      seen.monitor = monitor;
       for (const FailOpen service : row.services) {
-        const Verdict verdict = verdict_on(seen, service);
-        (proof == Proof::lease ? with_lease : with_check)
+        const Verdict verdict = verdict_on(seen, {service, Majority::responds});
+        (monitor == Monitor::lease ? with_lease : with_check)
             .insert(std::string("`").append(to_string(verdict.evidence)) + '`');
         gets_calls.insert(verdict.hidden ? "no" : "yes");
       }
@@ -87,17 +96,33 @@ TEST_CASE("verdict: the rows of the manual") {
   CHECK_FALSE(std::getline(manual, line));
 }
 
-TEST_CASE("verdict: a suspicion changes nothing for a check that times out") {
-  Observations seen{.proof = Proof::check, .sign = GENERATE(Sign::late, Sign::missing), .port = Port::silent};
+TEST_CASE("verdict: a successor changes nothing for a check that times out") {
+  Observations seen{
+      .monitor = Monitor::check, .condition = GENERATE(Condition::late, Condition::missing), .port = Port::silent};
   const FailOpen service = GENERATE(FailOpen::no, FailOpen::none_serves);
-  const Verdict without = verdict_on(seen, service);
-  seen.suspicion = Suspicion::hides;
-  CHECK(verdict_on(seen, service) == without);
+  const Verdict without = verdict_on(seen, {service, Majority::responds});
+  seen.succession = Succession::hides;
+  CHECK(verdict_on(seen, {service, Majority::responds}) == without);
 }
 
 TEST_CASE("verdict: an instance that a refusal hid does not return when none serves") {
-  CHECK(
-      verdict_on({.sign = Sign::missing, .port = Port::refused, .was_found_dead = true}, FailOpen::none_serves).hidden);
+  CHECK(verdict_on({.condition = Condition::missing, .port = Port::refused, .was_found_dead = true},
+                   {FailOpen::none_serves})
+            .hidden);
+}
+
+TEST_CASE("verdict: a finding hides only if the census allows it") {
+  const auto hides = [](const Observations& seen, const Surroundings& around) {
+    return verdict_on(seen, around).hidden;
+  };
+  CHECK_FALSE(hides({.finding = Finding::refused}, {.may_be_firewalled = true}));
+  CHECK(hides({.finding = Finding::refused, .misses_heartbeat = true}, {.may_be_firewalled = true}));
+  CHECK_FALSE(hides({.finding = Finding::departed}, {.is_short = true}));
+  CHECK_FALSE(hides({.finding = Finding::silent}, {.majority = Majority::unknown}));
+  CHECK(hides({.finding = Finding::still_silent}, {.majority = Majority::unknown}));
+  CHECK_FALSE(hides({.finding = Finding::still_silent}, {.majority = Majority::fails}));
+  CHECK_FALSE(hides({.condition = Condition::missing, .finding = Finding::silent},
+                    {FailOpen::too_many_fail, Majority::responds}));
 }
 
 }  // namespace

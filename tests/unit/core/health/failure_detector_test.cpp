@@ -1,6 +1,5 @@
 // Goal: a node connects only where it may, not too often, and accuses only instances whose port it knows. Method: a
 // single node; the test sends the results of its probes. tests/sim/cluster/crash_test.cpp has several nodes and time.
-#include "server/core/health/crash_detector.hpp"
 
 #include <catch2/catch.hpp>
 
@@ -48,10 +47,11 @@ TEST_CASE("an instance whose connection is closed and whose port refuses is unre
   CHECK(node.node.follows(5));
   node.handle(ConnectionClosed{5});
   CHECK_FALSE(node.node.follows(5));
-  CHECK(node.respond(ProbeResult::refused) == 1);
-  CHECK(node.causes == std::vector{Cause::registered});
-  CHECK(node.probes.front().attempts == 3);
-  CHECK(node.respond(ProbeResult::refused) == 1);
+  for (int refusals = 0; refusals < 3; ++refusals) {
+    CHECK(node.causes == std::vector{Cause::registered});
+    CHECK(node.respond(ProbeResult::refused) == 1);
+    node.pass(100ms);
+  }
   CHECK(node.causes == std::vector{Cause::registered, Cause::unreachable});
   const Position position{node.node.known(), {}};
   node.command(Renew{{"orders", "a"}}, client);
@@ -69,8 +69,10 @@ TEST_CASE("an instance that has recovered by a renewal is found when it crashes 
       node.respond(ProbeResult::connected);
     }
     node.handle(ConnectionClosed{5});
-    node.respond(ProbeResult::refused);
-    node.respond(ProbeResult::refused);
+    for (int i = 0; i < 3; ++i) {
+      node.respond(ProbeResult::refused);
+      node.pass(100ms);
+    }
     CHECK(node.node.counters().crashes.unreachable == crashes);
   }
 }
@@ -84,7 +86,8 @@ TEST_CASE("an instance that renews while it is checked is not accused") {
   node.respond(ProbeResult::refused);
   node.pass(100ms);
   node.command(Renew{{"orders", "a"}}, Caller{"10.0.0.1", {}, false, 6});
-  node.respond(ProbeResult::refused);
+  node.network["10.0.0.1"] = ProbeResult::refused;
+  node.run(1s);
   CHECK(node.causes == std::vector{Cause::registered});
 }
 
@@ -196,7 +199,7 @@ TEST_CASE("an instance tells since when and why it cannot be probed") {
                            Case{{}, "127.0.0.1", "127.0.0.1", ProbeObstacle::loopback},
                            Case{{}, "example.org", "10.0.0.1", ProbeObstacle::no_ip_address},
                            Case{disabled, "10.0.0.1", "10.0.0.1", ProbeObstacle::disabled, 0},
-                           Case{with_peers, "10.0.0.1", "10.0.0.1", ProbeObstacle::no_witness, 0}}) {
+                           Case{with_peers, "10.0.0.1", "10.0.0.1", ProbeObstacle::no_peer, 0}}) {
     INFO(reason_of(each.obstacle));
     Detecting node(each.settings);
     for (int i = 0; i < 2; ++i) {
@@ -287,10 +290,12 @@ TEST_CASE("thousands of unreachable instances do not hide the next crash") {
     node.command(Renew{{"orders", std::to_string(i)}}, client);
     node.handle(ConnectionClosed{5});
     node.respond(ProbeResult::refused);
-    node.respond(ProbeResult::refused);
-    if (i % 100 == 0) node.pass(100ms);
+    if (i % 100 != 0) continue;
+    node.pass(100ms);
     node.respond(ProbeResult::refused);
   }
+  node.network["10.0.0.1"] = ProbeResult::refused;
+  node.run(1s);
   CHECK(node.node.counters().crashes.unreachable == 5'000);
 }
 

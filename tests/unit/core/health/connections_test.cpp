@@ -23,7 +23,8 @@ TEST_CASE("after the end of a kept connection, refusals count although the port 
   for (int i = 0; i < 100; ++i) node.add(std::to_string(i), kept(5));
   node.respond(ProbeResult::refused);
   node.handle(ConnectionClosed{5, by_client});
-  while (node.respond(ProbeResult::refused) > 0) continue;
+  node.network["10.0.0.1"] = ProbeResult::refused;
+  node.run(1s);
   CHECK(node.node.counters().crashes.unreachable == (by_client ? 100 : 0));
 }
 
