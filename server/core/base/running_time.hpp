@@ -11,8 +11,8 @@ namespace muster::core {
 ///
 /// | clock     | leaves out                                  | used for                                          |
 /// |-----------|---------------------------------------------|---------------------------------------------------|
-/// | monotonic | nothing                                     | wake-ups                                          |
-/// | awake     | pauses                                      | what must go on under overload: beacons, drains   |
+/// | monotonic | nothing                                     | wake-ups, and the ends of drains                  |
+/// | awake     | pauses                                      | what must go on under overload: beacons, checks   |
 /// | running   | pauses, and the time in which it is behind  | what concludes something from silence: leases     |
 ///
 /// A node was stopped if it is called more than 100 ms after the wake-up that it asked for. A stop of a second or more

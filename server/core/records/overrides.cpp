@@ -83,19 +83,21 @@ void Overrides::list_as_absent(Slot& slot, bool is_absent) {
   ++(is_host ? hosts_revision_ : orphaned_revision_);
 }
 
-/// Returns the end that the operator set, in awake time.
+/// Returns the end that the operator set, in monotonic time.
 Monotonic Overrides::until(const Override& override_) const {
   if (override_.until_ms == 0) return none;
   const WallMs now = is_own(override_) ? time_.wall_ms() : time_.trusted().ms();
   const WallMs latest = now + std::chrono::milliseconds(model::override_ttl_max).count();
-  return time_.awake() + std::chrono::milliseconds(std::clamp(override_.until_ms, now, latest) - now);
+  return time_.monotonic() + std::chrono::milliseconds(std::clamp(override_.until_ms, now, latest) - now);
 }
 
-/// Returns the time at which the override of the slot ends.
+/// Returns the time at which the override of the slot ends. A pause does not count as absence of the instance, which
+/// may have returned at another node meanwhile.
 Monotonic Overrides::until(const Slot& slot, const End& end) const {
   const Monotonic first = end.first().second.until;
   if (slot.live || (first != none && of_hosts_.contains(slot.key()))) return first;
-  return std::min<Monotonic>(first, time_.awake_at(slot.ended()) + orphaned_memory);
+  const Monotonic absence = time_.awake() - time_.awake_at(slot.ended());
+  return std::min<Monotonic>(first, time_.monotonic() - absence + orphaned_memory);
 }
 
 std::vector<Slot*> Overrides::with_end() const {
@@ -125,7 +127,7 @@ void Overrides::follow_clock() {
 
 /// Only this node knows how long its drain has left. Others, and its own next boot, go by the end in the record.
 void Overrides::correct_end(Slot& slot, const std::string& owner, const Override& before) {
-  const WallMs left_ms = (ends_.at(&slot).terms.at(owner).until - time_.awake()).count() / 1000;
+  const WallMs left_ms = (ends_.at(&slot).terms.at(owner).until - time_.monotonic()).count() / 1000;
   const WallMs until_ms = time_.wall_ms() + left_ms;
   if (!is_own(before) || before.ends_with_cancel || left_ms <= 0) return;
   if (!owner.empty() && is_drain_from_host(before)) return;  // it follows the drain of its host
@@ -143,10 +145,14 @@ void Overrides::set_due(Slot& slot, End& end, Monotonic due) {
 }
 
 Slot* Overrides::next_due() {
-  const Monotonic now = time_.awake();
+  const Monotonic now = time_.monotonic();
   while (!dues_.empty() && dues_.begin()->first.first <= now) {
     Slot& slot = *dues_.begin()->second;
     End& end = ends_.at(&slot);
+    if (const Monotonic after_pause = until(slot, end); after_pause > now) {
+      set_due(slot, end, after_pause);
+      continue;
+    }
     const auto home = membership_.members().find(end.first().second.version.origin.node);
     const bool others_end_it = home != membership_.members().end() &&
                                time_.running() - home->second.last_message <= home_silence_max &&

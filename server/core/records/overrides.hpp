@@ -21,9 +21,9 @@ namespace muster::core {
 /// * An override that has an end or is orphaned has exactly one due time. The others have none.
 /// * The drains of owners end one by one. The due time is that of the first.
 ///
-/// Times are awake time. The end in the record is wall-clock time, so nodes whose clocks differ get different ends.
-/// Therefore the node that accepted an override ends it. Others do so only if that node stays silent, or if it was
-/// rolled back and no longer knows the drain of an owner.
+/// Ends are monotonic time, so no pause delays them. The end in the record is wall-clock time, so nodes whose clocks
+/// differ get different ends. Therefore the node that accepted an override ends it. Others do so only if that node
+/// stays silent, or if it was rolled back and no longer knows the drain of an owner.
 class Overrides {
  public:
   /// The references must outlive this object.
@@ -81,7 +81,7 @@ class Overrides {
   std::map<Key, Slot*> orphaned_, of_hosts_;
   std::uint64_t orphaned_revision_ = 0, hosts_revision_ = 0;
   std::uint64_t corrections_ = 0;  ///< those of the clock that have been followed
-  Monotonic correct_at_ = none;    ///< when to correct the ends of own drains
+  Monotonic correct_at_ = none;    ///< when to correct the ends of own drains, in awake time
 };
 
 }  // namespace muster::core
