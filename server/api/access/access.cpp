@@ -29,6 +29,7 @@ struct Login {
   core::CallerPtr identified;                          ///< the same with the name of `line`
   TokenUse::Hold use;                                  ///< null unless the token can expire
   bool counted = false;                                ///< the request is in AccessCounts::anonymous
+  bool only_tests_token = false;                       ///< the request asks who it is, as a sign-in does
 };
 
 namespace {
@@ -298,8 +299,10 @@ void Access::authenticate(Request& request) {
     login->bare = bare;
   }
   login->counted = false;
+  login->only_tests_token = request.path() == "/v1/whoami";
   // Only a token that can expire costs each request a look at the clock.
-  if (login->caller != request.caller || login->generation != generation_ || login->use) {
+  if (login->caller != request.caller || login->generation != generation_ ||
+      (login->line && login->line->limits.expires_ms)) {
     if (std::exchange(login->caller, request.caller) != request.caller) login->identified = nullptr;
     identify(*request.connection);
   }
@@ -332,9 +335,11 @@ void Access::identify(Connection& connection) {
   }
   if (limits.expires_ms) {
     const core::WallMs now_ms = sources_.wall_ms();
-    login.use = token_use_.note(*login.line, now_ms);
+    const bool has_expired = limits.has_expired(now_ms);
+    // Whoever tests an expired token reads the refusal. The alert is for the programs that go on using it.
+    if (!has_expired || !login.only_tests_token) login.use = token_use_.note(*login.line, now_ms);
     login.limit = RefusalReason::expired_token;
-    if (limits.has_expired(now_ms)) return;
+    if (has_expired) return;
   }
   login.identity = login.line;
 }
