@@ -1,9 +1,11 @@
 #include "server/api/v1/search/instance_row.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "server/api/v1/instance_document.hpp"
+#include "server/api/v1/search/text_index.hpp"
 #include "server/core/values/failure_facts.hpp"
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/status_rules.hpp"
@@ -56,6 +58,7 @@ std::string row_text(const muster::v1::InstanceOut& instance, const FoundInstanc
   if (const std::string_view gateway = core::gateway_of(found.entry->record); !gateway.empty())
     out.text("renews_at", gateway);
   write_causes(out, found, home);
+  if (found.is_exact) out.boolean("exact", true);
   if (truncated) out.boolean("truncated", true);
   out.close_object();
   return text;
@@ -68,6 +71,10 @@ std::string_view key_in_row(const MetadataEntry& entry) {
 }
 std::string_view key_in_row(const muster::v1::MetadataOverrideOut& entry) {
   return entry.key;
+}
+bool has_word(const MetadataEntry& entry, const std::vector<std::string>& words) {
+  const std::string text = words.empty() ? "" : folded(std::string(entry.first).append("=").append(entry.second));
+  return std::ranges::any_of(words, [&](const std::string& word) { return text.contains(word); });
 }
 std::size_t bytes_in_row(const MetadataEntry& entry) {
   return entry.first.size() + entry.second.size() + metadata_syntax_bytes;
@@ -94,7 +101,8 @@ std::vector<Item> some_of(std::span<const Item> entries) {
 
 }  // namespace
 
-std::string instance_row(const FoundInstance& found, const core::NodeNames& nodes) {
+std::string instance_row(const FoundInstance& found, const core::NodeNames& nodes,
+                         const std::vector<std::string>& words) {
   InstanceDocument document;
   document.open(*found.entry);
   muster::v1::InstanceOut instance = document.content(found.lease.state);
@@ -111,7 +119,11 @@ std::string instance_row(const FoundInstance& found, const core::NodeNames& node
   payload.checks = instance.payload->checks;
   payload.country_id = instance.payload->country_id;
   payload.data_center = instance.payload->data_center;
-  const auto metadata = some_of(instance.metadata);
+  std::vector<MetadataEntry> found_first;
+  for (const bool is_found : {true, false})
+    for (const MetadataEntry& entry : instance.metadata)
+      if (has_word(entry, words) == is_found) found_first.push_back(entry);
+  const auto metadata = some_of<MetadataEntry>(found_first);
   const auto metadata_overrides = some_of(instance.metadata_overrides);
   instance.payload = &payload;
   instance.metadata = metadata;

@@ -34,9 +34,11 @@ class InstanceSearch {
   SegmentRows by_facts(const core::LeasedSegment& leased, const SegmentFacts& facts) const;
   SegmentRows matches(const core::LeasedSegment& leased, const SegmentFacts& facts) const;
   std::size_t first_row_after_cursor(const core::Segment& segment) const;
-  std::size_t rank_of(const InstanceFacts& facts) const {
+  std::size_t rank_of(const InstanceFacts& facts, bool is_exact) const {
+    if (query_.order == PageOrder::name) return 0;
     // A suspected instance may be healthy, but it needs an operator as much as a failing one.
-    return query_.order == PageOrder::health && !facts.suspected ? static_cast<std::size_t>(facts.health()) : 0;
+    const std::size_t by_health = facts.suspected ? 0 : static_cast<std::size_t>(facts.health());
+    return query_.order == PageOrder::match && !is_exact ? instance_healths.size() + by_health : by_health;
   }
   bool has_room_for(std::size_t rank) const {
     return rank >= query_.after.rank && by_rank_[rank].size() <= query_.limit;
@@ -45,7 +47,7 @@ class InstanceSearch {
   const InstanceQuery& query_;
   Conditions conditions_;
   Findings findings_;
-  std::array<std::vector<FoundInstance>, instance_healths.size()> by_rank_;
+  std::array<std::vector<FoundInstance>, 2 * instance_healths.size()> by_rank_;
 };
 
 InstanceSearch::InstanceSearch(const RegistryMoment& moment, const InstanceQuery& query) : query_(query) {
@@ -114,7 +116,13 @@ void InstanceSearch::add(const core::LeasedSegment& leased) {
   const SegmentRows rows = matches(leased, facts);
   if (rows.none()) return;
   const std::size_t first_new = first_row_after_cursor(segment);
-  const auto may_be_shown = [this](const SegmentFacts::Alike& alike) { return has_room_for(rank_of(alike.facts)); };
+  const bool ranks_matches = query_.order == PageOrder::match && !query_.words.empty();
+  const SegmentRows exact = ranks_matches ? facts.text().equal_to(query_.words, rows) : SegmentRows();
+  findings_.exact += exact.count();
+  const auto may_be_shown = [&](const SegmentFacts::Alike& alike) {
+    return has_room_for(rank_of(alike.facts, /*is_exact=*/false)) ||
+           (exact.any() && has_room_for(rank_of(alike.facts, /*is_exact=*/true)));
+  };
   const bool only_counts = leased.marks->empty() && std::ranges::none_of(facts.alike(), may_be_shown);
   std::vector<ServiceMatches>& services = findings_.services;
   for (const SegmentFacts::Run& run : facts.runs()) {
@@ -125,9 +133,9 @@ void InstanceSearch::add(const core::LeasedSegment& leased) {
       if (!rows[row]) continue;
       const InstanceFacts found = facts.row(leased, row);
       counts.add(found);
-      const std::size_t rank = rank_of(found);
+      const std::size_t rank = rank_of(found, exact[row]);
       if (has_room_for(rank) && (rank != query_.after.rank || row >= first_new))
-        by_rank_[rank].push_back({segment.entries[row].get(), found, leased.mark(row), rank});
+        by_rank_[rank].push_back({segment.entries[row].get(), found, leased.mark(row), rank, exact[row]});
     }
     if (counts.instances == 0) continue;
     findings_.counts.add(counts);

@@ -14,6 +14,7 @@ struct FoundInstance {
   InstanceFacts facts;
   core::LeaseMark lease;
   std::size_t rank = 0;  ///< as in PageCursor
+  bool is_exact = false;
 };
 
 /// How many instances of a service match.
@@ -26,6 +27,7 @@ struct ServiceMatches {
 /// Refers to the moment that was searched.
 struct Findings {
   Counts counts;                         ///< of all matches
+  std::size_t exact = 0;                 ///< the exact ones among them; only in the order `match`
   std::vector<ServiceMatches> services;  ///< those with a match, ordered by name
   std::vector<FoundInstance> rows;       ///< the first ones after the cursor; more than the limit if there are more
 };

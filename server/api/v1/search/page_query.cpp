@@ -5,7 +5,9 @@
 #include <charconv>
 #include <span>
 #include <sstream>
+#include <utility>
 
+#include "proto/model/ascii.hpp"
 #include "proto/model/hex.hpp"
 #include "proto/model/service_name.hpp"
 #include "server/api/v1/search/service_rows.hpp"
@@ -53,10 +55,14 @@ std::optional<Problem> read_cursor(std::string_view value, PageOrder order, Page
 }
 
 std::optional<Problem> read_order(std::string_view value, PageOrder& out) {
-  bool by_health = false;
-  auto problem = read_either("order", value, "name", "health", by_health);
-  out = by_health ? PageOrder::health : PageOrder::name;
-  return problem;
+  static constexpr std::array<std::pair<std::string_view, PageOrder>, 3> orders{
+      {{"name", PageOrder::name}, {"health", PageOrder::health}, {"match", PageOrder::match}}};
+  for (const auto& [name, order] : orders) {
+    if (!model::equal_ignoring_case(without_blanks(value), name)) continue;
+    out = order;
+    return std::nullopt;
+  }
+  return query_problem("order", "order must be name, health or match.");
 }
 
 /// Reads the parameters that all pages have, and leaves out the others. `out.order` must be set.

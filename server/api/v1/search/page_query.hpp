@@ -14,12 +14,19 @@
 namespace muster::api::v1 {
 
 /// The values are the first letters of cursors.
-enum class PageOrder : char { services = 's', service_states = 't', hosts = 'o', name = 'n', health = 'h' };
+enum class PageOrder : char {
+  services = 's',
+  service_states = 't',
+  hosts = 'o',
+  name = 'n',
+  health = 'h',
+  match = 'm'
+};
 
 /// The place of a row in its order. It does not depend on other rows or on the node, so changes between two pages
 /// cannot shift the rows that stay the same.
 struct PageCursor {
-  std::size_t rank = 0;  ///< the health or the state, unless the order is by name
+  std::size_t rank = 0;  ///< the exactness, the health or the state, unless the order is by name
   std::string service;   ///< or the address of a host
   std::string id;
 };

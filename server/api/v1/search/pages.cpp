@@ -306,13 +306,14 @@ Page instances_page(const RegistryMoment& moment, const InstanceQuery& query) {
   for (const std::string& service : query.services) on_page.add(service, page_bytes_max / 2);
   Page page;
   JsonWriter out(page.body);
-  out.open_object().count("total", findings.counts.instances).key("counts").open_object();
-  write_state_counts(out, findings.counts);
+  out.open_object().count("total", findings.counts.instances);
+  if (query.order == PageOrder::match) out.count("exact", findings.exact);
+  write_state_counts(out.key("counts").open_object(), findings.counts);
   out.close_object().key("instances").open_array();
   std::size_t written = 0;
   for (; written < std::min(query.limit, findings.rows.size()); ++written) {
     const FoundInstance& found = findings.rows[written];
-    const std::string text = instance_row(found, moment.nodes);
+    const std::string text = instance_row(found, moment.nodes, query.words);
     const std::size_t used = std::min(page.body.size() + text.size(), page_bytes_max);
     if (!on_page.add(*found.entry->service, written == 0 ? std::string::npos : page_bytes_max - used)) break;
     out.raw(text);

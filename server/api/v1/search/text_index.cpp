@@ -10,7 +10,7 @@
 namespace muster::api::v1 {
 namespace {
 
-/// Writes the searched texts of instances. Reuses its buffers.
+/// Writes the searched texts of instances, each on a line. Reuses its buffers.
 class RowText {
  public:
   /// The result is valid until the next call.
@@ -19,11 +19,13 @@ class RowText {
     const model::PayloadView& payload = document_.payload();
     text_.clear();
     if (entry.service->find('@') != std::string::npos) text_.append(*entry.service).push_back('\n');
-    text_.append(model::name_with_slashes(*entry.service)).push_back('/');  // as the console and the log show them
-    for (const std::string_view field : {std::string_view(entry.id), payload.host_name, document_.zone()})
+    const std::string service(model::name_with_slashes(*entry.service));  // as the console and the log show it
+    text_.append(service).append("/").append(entry.id).push_back('\n');
+    for (const std::string_view field :
+         {std::string_view(service), std::string_view(entry.id), payload.host_name, document_.zone(), payload.address})
       text_.append(field).push_back('\n');
-    const bool has_port = add_endpoint(payload.address, payload.port);
-    if (!add_endpoint(payload.address, payload.secure_port) && !has_port) text_.append(payload.address).push_back('\n');
+    add_endpoint(payload.address, payload.port);
+    add_endpoint(payload.address, payload.secure_port);
     for (const auto& [key, value] : document_.all_metadata())
       text_.append(key).append("=").append(value).push_back('\n');
     fold(text_);
@@ -31,12 +33,11 @@ class RowText {
   }
 
  private:
-  bool add_endpoint(std::string_view address, model::Port port) {
-    if (!port.enabled || port.number == 0) return false;
+  void add_endpoint(std::string_view address, model::Port port) {
+    if (!port.enabled || port.number == 0) return;
     const bool is_ipv6 = address.find(':') != std::string_view::npos;
     text_.append(is_ipv6 ? "[" : "").append(address).append(is_ipv6 ? "]:" : ":");
     text_.append(std::to_string(port.number)).push_back('\n');
-    return true;
   }
 
   InstanceDocument document_;
@@ -93,6 +94,31 @@ SegmentRows TextIndex::rows_with(std::string_view word) const {
     rows.set(row);
   }
   return rows;
+}
+
+SegmentRows TextIndex::rows_with_field(const std::string& field) const {
+  const std::string line_end = field + '\n';
+  SegmentRows rows;
+  std::size_t row = 0;
+  for (std::size_t at = find_word(text_, line_end, 0); at < text_.size();
+       at = find_word(text_, line_end, at + line_end.size())) {
+    while (ends_[row] <= at) ++row;
+    if (at == 0 || text_[at - 1] == '\n' || text_[at - 1] == '=') rows.set(row);
+  }
+  return rows;
+}
+
+SegmentRows TextIndex::equal_to(const std::vector<std::string>& words, SegmentRows rows) const {
+  std::vector<SegmentRows> with_first(words.size() + 1);  // by a number of words, the rows that account for those
+  with_first.at(0) = rows;
+  for (std::size_t begin = 0; begin < words.size(); ++begin) {
+    std::string field;
+    for (std::size_t end = begin; end < words.size() && with_first[begin].any(); ++end) {
+      field.append(end > begin ? " " : "").append(words[end]);
+      with_first[end + 1] |= with_first[begin] & rows_with_field(field);
+    }
+  }
+  return with_first.back();
 }
 
 SegmentRows TextIndex::containing(const std::vector<std::string>& words, SegmentRows rows) const {
