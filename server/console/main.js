@@ -1,6 +1,7 @@
 // Loads the page that the URL names, once a second while the tab is visible, and paints it.
 /** @import {Place} from './lib/place.js' */
 /** @import {Page} from './parts/layout.js' */
+import { closeOutdatedDialog } from './actions/dialog.js';
 import { signInPage, signOut, unknownPasswordPage } from './actions/sign_in.js';
 import { hasStatus, hasToken, messageOf, read } from './lib/api.js';
 import { h, render, visible } from './lib/dom.js';
@@ -29,7 +30,7 @@ const PAGES = {
   events: [events], nodes: [nodes],
 };
 
-/** @type {{page: Page, hash: string, path: string, at: number} | null} the last page that was loaded */
+/** @type {{page: Page, hash: string, path: string, cursor: string, at: number} | null} the last page that was loaded */
 let shown = null;
 /** @type {{since: number} | null} the poll whose result is wanted */
 let polling = null;
@@ -57,6 +58,7 @@ async function load(place) {
 }
 
 function paint() {
+  closeOutdatedDialog();
   if (shown?.path && !may('read')) shown = { ...shown, page: signInPage(), path: '' }; // even if the node is down
   const silent = polling !== null && Date.now() - polling.since > SILENCE_MS;
   const problem = failure?.text ?? (silent ? 'The node does not respond.' : '');
@@ -75,14 +77,19 @@ function paint() {
 /** @param {Page} page @param {Place} place @param {string} hash @param {number} at */
 function show(page, place, hash, at) {
   const before = shown;
-  shown = { page, hash, path: may('read') ? href(place.path) : '', at };
+  const pager = document.activeElement?.closest('.pager');
+  const list = pager?.closest('.card');
+  const cursor = place.query.after ?? place.query.before;
+  shown = { page, hash, path: may('read') ? href(place.path) : '', cursor, at };
   failure = null;
   paint();
   if (!before || (before.hash === hash && before.path === shown.path)) return;
   const { activeElement } = document;
-  const moved = before.path !== shown.path || activeElement?.closest('.pager') || activeElement === document.body;
+  const moved = before.path !== shown.path || (!pager && activeElement === document.body);
   if (moved) scrollTo(0, 0);
-  if (moved && activeElement?.id !== 'search') document.querySelector('h1')?.focus({ preventScroll: true });
+  else if (before.cursor !== shown.cursor) list?.scrollIntoView(); // the next page of a list is read from its start
+  const losesFocus = moved ? activeElement?.id !== 'search' : activeElement === document.body;
+  if (losesFocus) document.querySelector('h1')?.focus({ preventScroll: true });
 }
 
 async function poll() {

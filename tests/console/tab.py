@@ -87,7 +87,7 @@ class Tab(Page):
     def offers(self, name):
         return self.run(f"Boolean(({FIND})({json.dumps(name)}))")
 
-    def click(self, name):
+    def click(self, name, count=1):
         control = f"({FIND})({json.dumps(name)})"
         self.until(f"{control} && !document.querySelector('[aria-busy=true]')")
         x, y = self.run(f"""((one) => {{
@@ -96,7 +96,7 @@ class Tab(Page):
             return [box.x + box.width / 2, box.y + box.height / 2];
         }})({control})""")
         for kind in ("mousePressed", "mouseReleased"):
-            self.ask("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=1)
+            self.ask("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=count)
 
     def fill(self, name, text):
         self.click(name)
@@ -105,6 +105,19 @@ class Tab(Page):
 
     def type(self, text):
         self.ask("Input.insertText", text=text)
+
+    def strike(self, text: str) -> None:
+        """Types key by key, so the page sees each unfinished text."""
+        for key in text:
+            self.ask("Input.dispatchKeyEvent", type="keyDown", key=key, text=key)
+            self.ask("Input.dispatchKeyEvent", type="keyUp", key=key)
+
+    def value(self, name: str) -> str:
+        return self.run(f"({FIND})({json.dumps(name)}).value")
+
+    def choose(self, name: str, value: str) -> None:
+        self.run(f"""{{const list = ({FIND})({json.dumps(name)});
+            list.value = {json.dumps(value)}; list.dispatchEvent(new Event('input'));}}""")
 
     def press(self, key):
         code, text = KEYS[key]

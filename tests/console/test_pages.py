@@ -3,41 +3,17 @@
 Method: Chromium uses the console of one daemon. Each action is checked through the API."""
 import json
 import tempfile
-import unittest
 from pathlib import Path
 from urllib.parse import quote
 
+from case import ConsoleTest
 from scene import SHORT_LEASE, done, path_of, register, shop
-from tab import DESKTOP, PHONE, Tab
+from tab import DESKTOP, PHONE
 
 # isort: split
 from alert_scenes import fail_to_run
-from browser import Chromium
 from eureka import a_spring_instance
 from musterd import Daemon, eventually, main
-
-
-def setUpModule():
-    global chromium
-    chromium = unittest.enterModuleContext(Chromium())
-
-
-class ConsoleTest(unittest.TestCase):
-    def setUp(self):
-        self.node = self.enterContext(Daemon())
-        self.url = f"http://127.0.0.1:{self.node.port}"
-
-    def open(self, fragment, *texts):
-        tab = self.enterContext(Tab(chromium, f"{self.url}/ui/{fragment}"))
-        self.addCleanup(lambda: self.assertEqual(tab.errors(), []))
-        tab.sees(*texts)
-        return tab
-
-    def instance(self, service, name):
-        return done(self.node.get(path_of(service, name))).json()
-
-    def drained(self):
-        return [one["id"] for one in self.node.get("/v1/instances?drained=true&limit=1000").json()["instances"]]
 
 
 class Reading(ConsoleTest):
@@ -258,7 +234,7 @@ class Reading(ConsoleTest):
         statuses = "Network.responseReceived"
         eventually(20, lambda: self.assertIn(304, [one["response"]["status"] for one in tab.received(statuses)]))
         window = tab.ask("Browser.getWindowForTarget")["windowId"]
-        chromium.ask("Browser.setWindowBounds", windowId=window, bounds={"windowState": "minimized"})
+        tab.chromium.ask("Browser.setWindowBounds", windowId=window, bounds={"windowState": "minimized"})
         try:
             tab.until("document.hidden")
             before = len(tab.requests())
@@ -266,7 +242,7 @@ class Reading(ConsoleTest):
             self.assertEqual(tab.requests()[before:], [])
             register(self.node, "mail", "m1")
         finally:
-            chromium.ask("Browser.setWindowBounds", windowId=window, bounds={"windowState": "normal"})
+            tab.chromium.ask("Browser.setWindowBounds", windowId=window, bounds={"windowState": "normal"})
         tab.sees("mail")
 
     def test_registered_text_stays_text(self):
@@ -358,7 +334,7 @@ class Acting(ConsoleTest):
         done(self.node.delete(path_of("catalog", "catalog-2")))
         tab = self.open("#/hosts/10.0.1.2", "(owner: deploy)")
         tab.click("Drain host…")
-        tab.sees("Drain 2 instances", within="dialog")
+        tab.sees("Drain 3 instances", "catalog / catalog-2", within="dialog")
         tab.fill("Reason", "kernel")
         tab.fill("Owner, if not you", "hosts")
         tab.click("Drain")
@@ -366,8 +342,7 @@ class Acting(ConsoleTest):
         tab.click("End drains…")
         tab.sees("Choose whose drains to end", within="dialog")
         self.assertEqual(tab.barriers(), [])
-        tab.run("""{const list = document.querySelector('dialog select');
-                    list.value = 'hosts'; list.dispatchEvent(new Event('input'));}""")
+        tab.choose("Owner", "hosts")
         tab.sees("The drains of others stay", within="dialog")
         tab.click("End drain")
         tab.sees("Ended the drain of 3 instances.", "(owner: deploy)", absent=["(owner: hosts)"])

@@ -229,6 +229,8 @@ run_console() {
   { python3 tests/console/test_faults.py && python3 tests/console/test_entry.py; } >"$log" 2>&1 &
   others=$!
   step "console pages" python3 tests/console/test_pages.py
+  step "console dialogs" python3 tests/console/test_dialogs.py
+  step "console lists" python3 tests/console/test_lists.py
   step "console callers" python3 tests/console/test_calls.py
   step "console history" python3 tests/console/test_history.py
   step "console alerts" python3 tests/console/test_alerts.py

@@ -9,6 +9,17 @@ import { button, callout } from '../parts/layout.js';
 const element = /** @type {HTMLDialogElement} */ (document.getElementById('dialog'));
 const MESSAGE_MS = 6000;
 
+/** @type {Dialog | null} */
+let latest = null;
+
+/** What a dialog is about, and who may answer it. */
+const situation = () => JSON.stringify([location.hash, session.who?.identity, session.who?.roles]);
+
+/** A dialog belongs to the page and the user for which it has opened. Call it before each paint. */
+export function closeOutdatedDialog() {
+  if (latest?.situation !== situation()) latest?.close();
+}
+
 export const message = { text: '', until: 0 };
 
 /** @param {string} text */
@@ -24,6 +35,7 @@ export class Dialog {
   open = true;
   busy = false;
   error = '';
+  situation = situation();
   /** @type {string[]} */
   warnings = [];
 
@@ -34,6 +46,7 @@ export class Dialog {
 
   show() {
     const opener = document.activeElement;
+    latest = this;
     render(element, null);
     this.repaint();
     element.onclose = () => {
@@ -92,8 +105,13 @@ export class Dialog {
   }
 }
 
+/** The second click of a double click would answer a question that the first has raised. @param {MouseEvent} event */
+const onclick = (event) => {
+  if (event.detail > 1) event.preventDefault();
+};
+
 /** @param {string} text @param {Attributes} [attributes] */
-export const submitButton = (text, attributes) => h('button.primary', { type: 'submit', ...attributes }, text);
+export const submitButton = (text, attributes) => h('button.primary', { type: 'submit', onclick, ...attributes }, text);
 
 /** @param {string} label @param {Child} control */
 export const field = (label, control) => h('label.field', { key: label }, h('span', null, label), control);

@@ -1,31 +1,44 @@
-/** @import {Preservation} from '../lib/documents.js' */
+/** @import {Preservation, Preservations} from '../lib/documents.js' */
 /** @import {Item} from '../parts/layout.js' */
-import { write } from '../lib/api.js';
+import { read, write } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { may, mayAll } from '../lib/session.js';
 import { count, moment, sentence } from '../lib/text.js';
 import { scopeText } from '../parts/events.js';
 import { button, callout } from '../parts/layout.js';
-import { announce, Dialog, submitButton } from './dialog.js';
+import { announce, submitButton } from './dialog.js';
+import { Question } from './question.js';
 
 /** @param {Preservation} scope */
 function release(scope) {
   const path = `self-preservation/${scope.kind}${scope.kind === 'all' ? '' : `/${encodeURIComponent(scope.name)}`}`;
-  const dialog = new Dialog(() => ({
-    title: `Release the preservation of ${scopeText(scope)}`,
-    body: [
-      h('p.why', null, 'All nodes then evict its preserved instances, a few at a time.'),
-      callout('warn',
-        'Release it only if these instances are dead. If the network has failed, they still serve calls. ',
-        'A service that has only preserved instances loses its last one, so its callers find none.'),
-    ],
-    buttons: submitButton('Release', { class: 'danger' }),
-    async submit() {
-      await write('DELETE', path);
-      dialog.close();
-      announce(`Released ${scopeText(scope)}.`);
+  const evict = async () => {
+    await write('DELETE', path);
+    dialog.close();
+    announce(`Released ${scopeText(scope)}.`);
+  };
+  /** @type {Question<number>} how many instances it preserves */
+  const dialog = new Question({
+    async look() {
+      /** @type {Preservations} */
+      const { scopes } = await read('self-preservation');
+      const same = scopes.filter(({ kind, name, evicting }) => kind === scope.kind && name === scope.name && !evicting);
+      return same.reduce((sum, one) => sum + one.preserved_count, 0);
     },
-  }));
+    terms: (size) => size,
+    form: (size) => ({
+      title: `Release the preservation of ${scopeText(scope)}`,
+      body: size === 0 ? h('p.why', null, 'It has ended.') : [
+        h('p.why', null, size && `It preserves ${count(size, 'instance')}. `,
+          'All nodes then evict its preserved instances, a few at a time.'),
+        callout('warn',
+          'Release it only if these instances are dead. If the network has failed, they still serve calls. ',
+          'A service that has only preserved instances loses its last one, so its callers find none.'),
+      ],
+      buttons: size !== 0 && submitButton('Release', { class: 'danger' }),
+      submit: () => dialog.ifUnchanged(evict),
+    }),
+  });
   dialog.show();
 }
 

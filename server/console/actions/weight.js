@@ -5,48 +5,68 @@ import { instanceText } from '../lib/names.js';
 import { mayWeigh } from '../lib/session.js';
 import { button, callout } from '../parts/layout.js';
 import { weightOf } from '../parts/states.js';
-import { announce, Dialog, field, submitButton } from './dialog.js';
+import { announce, field, submitButton } from './dialog.js';
+import { Question } from './question.js';
+import { presentInstance } from './targets.js';
+
+const WEIGHT_MAX = 10_000;
+
+/** @param {Instance} instance */
+function weightsOf({ metadata, metadata_overrides: overrides }) {
+  const override = overrides?.weight;
+  const registered = weightOf(override ? override.registered : metadata.weight);
+  return { present: weightOf(metadata.weight), registered, isOverridden: Boolean(override) };
+}
+
+/** NaN unless it is a weight. @param {string} text */
+const typedWeight = (text) => (/^\d+$/.test(text.trim()) && Number(text) <= WEIGHT_MAX ? Number(text) : NaN);
 
 /** @param {Instance} instance */
 function changeWeight(instance) {
   const name = instanceText(instance);
   const path = `${instancePath(instance)}/metadata`;
-  const override = instance.metadata_overrides?.weight;
-  const registered = weightOf(override ? override.registered : instance.metadata.weight);
-  let typed = String(weightOf(instance.metadata.weight));
+  let typed = String(weightsOf(instance).present);
 
-  /** @param {Promise<unknown>} request @param {number} weight */
-  const finish = async (request, weight) => {
-    await request;
+  /** @param {() => Promise<unknown>} request @param {number} weight */
+  const change = (request, weight) => dialog.ifUnchanged(async () => {
+    await request();
     dialog.close();
     announce(`The weight of ${name} is ${weight}.`);
+  });
+  const set = () => {
+    const weight = typedWeight(typed);
+    if (isNaN(weight)) throw new Error(`The weight must be a whole number from 0 to ${WEIGHT_MAX}.`);
+    return change(() => write('PATCH', path, { weight: String(weight) }), weight);
   };
-  const set = () => finish(write('PATCH', path, { weight: String(Number(typed)) }), Number(typed));
-  const reset = () => finish(write('DELETE', `${path}?key=weight`), registered);
+  const reset = (/** @type {number} */ weight) => change(() => write('DELETE', `${path}?key=weight`), weight);
   const oninput = (/** @type {any} */ event) => {
     typed = event.target.value;
     dialog.repaint();
   };
-  /** @type {Dialog} */
-  const dialog = new Dialog(() => {
-    const zero = typed !== '' && Number(typed) === 0;
-    return {
+  /** @type {Question<ReturnType<typeof weightsOf> | null>} */
+  const dialog = new Question({
+    known: weightsOf(instance),
+    look: () => presentInstance(instance).then((present) => present && weightsOf(present)),
+    terms: (weights) => weights,
+    form: (weights) => ({
       title: `Weight of ${name}`,
-      body: [
-        h('p.why', null, `Instances get calls in proportion to their weights. This one registered with ${registered}. `,
-          'A change lasts until you reset it, or the instance is removed.'),
-        field('Weight, from 0 to 10000',
-          h('input', { name: 'weight', type: 'number', min: 0, max: 10_000, required: true, value: typed, oninput })),
-        h('div.warning', { role: 'status' }, callout('quiet', zero
+      body: !weights ? h('p.why', null, 'It is no longer registered.') : [
+        h('p.why', null, `Instances get calls in proportion to their weights. This one has ${weights.present}, and `,
+          `registered with ${weights.registered}. A change lasts until you reset it, or the instance is removed.`),
+        // A field of the type number would drop letters and commas, and so turn "1,5" into 15.
+        field(`Weight, from 0 to ${WEIGHT_MAX}`,
+          h('input', { name: 'weight', inputmode: 'numeric', autocomplete: 'off', value: typed, oninput })),
+        h('div.warning', { role: 'status' }, callout('quiet', typedWeight(typed) === 0
           ? 'With weight 0, it gets no calls while another instance can take them.'
           : h('b', null, 'Eureka callers ignore weights by default.'))),
       ],
-      buttons: [
-        override && button(`Reset to ${registered}`, () => dialog.run(reset), { key: 'reset' }),
+      buttons: weights && [
+        weights.isOverridden &&
+          button(`Reset to ${weights.registered}`, () => dialog.run(() => reset(weights.registered)), { key: 'reset' }),
         submitButton('Set weight'),
       ],
       submit: set,
-    };
+    }),
   });
   dialog.show();
 }

@@ -9,7 +9,7 @@
  *   unreachable: number, drained: number, not_responding?: number, reserves?: {idle: number, in_use: number}}} Counts
  * @typedef {Counts & {health: string, eureka: number, gone_since?: string, flapping?: number,
  *   state?: string, own?: {instances: number, up: number}, outage?: {since: string, cause: string, failure: boolean},
- *   failover?: {since: string, served_by: string}}} ServiceState
+ *   failover?: {since: string, served_by: string}, matched?: number}} ServiceState
  * @typedef {ServiceState & {name: string, own_states?: States, versions?: string[], tags?: string[],
  *   more_labels?: boolean}} Service
  * @typedef {Record<string, number>} States
@@ -32,9 +32,9 @@
  *   metadata_overrides?: Record<string, {value: string | null, registered: string | null, since: string}>,
  *   lease: {interval_s: number, duration_s: number, state: string, renewed_at?: string, expires_at?: string,
  *     evidence?: string, reason?: string, successor?: {service: string, id: string}},
- *   check?: Check, registered_at: string, api: string, home_node: string, why: Why[]}} Instance
+ *   check?: Check, registered_at: string, api: string, home_node: string, why: Why[], exact?: boolean}} Instance
  * @typedef {{total: number, counts: Counts, instances: Instance[], services: Record<string, ServiceState>,
- *   next: string | null, suggestion?: string}} InstancePage
+ *   next: string | null, exact?: number, suggestion?: string}} InstancePage
  * @typedef {{overrides: (Key & Override & {address?: string | null})[], total: number}} Overrides
  *
  * @typedef {{number: number, at: string, cause: string, service?: string, id?: string, kind?: string, name?: string,

@@ -45,6 +45,12 @@ export function h(selector, attributes, ...children) {
   return { tag, attributes: { ...attributes, class: names || null }, children: flat(children) };
 }
 
+/** A field whose text is incomplete, such as half a date, has the value ''. Writing that value would erase the text.
+ * @param {Element} element @param {Attributes[string]} value */
+function setValue(element, value) {
+  if (element.localName === 'option' || Reflect.get(element, 'value') !== value) Reflect.set(element, 'value', value);
+}
+
 /** @param {Element} element @param {Attributes} before @param {Attributes} now */
 function setAttributes(element, before, now) {
   for (const name of new Set([...Object.keys(before), ...Object.keys(now)])) {
@@ -52,7 +58,7 @@ function setAttributes(element, before, now) {
     if (name === 'checked' || name === 'indeterminate') Reflect.set(element, name, Boolean(value));
     else if (value === before[name] || name === 'key') continue;
     else if (name.startsWith('on')) Reflect.set(element, name, value ?? null);
-    else if (name === 'value') Reflect.set(element, name, value ?? '');
+    else if (name === 'value') setValue(element, value ?? '');
     // The policy forbids the attribute, but allows the object.
     else if (name === 'style') /** @type {HTMLElement} */ (element).style.cssText = String(value ?? '');
     else if (value === false || value === null || value === undefined) element.removeAttribute(name);

@@ -2,39 +2,33 @@
 import { field } from '../actions/dialog.js';
 import { hasStatus, messageOf } from '../lib/api.js';
 import { h } from '../lib/dom.js';
-import { changed, href } from '../lib/place.js';
+import { changed, here, href } from '../lib/place.js';
 import { CAUSES, eventPager, readEvents, timeline } from '../parts/events.js';
+import { filterField } from '../parts/filter_field.js';
 import { callout, heading, link } from '../parts/layout.js';
 
 const TEXTS = { service: 'Service', id: 'Id', address: 'Address or network', host: 'Host', by: 'By' };
 const TIMES = { since: 'From', until: 'Until' };
 const FILTERS = [...Object.keys(TEXTS), ...Object.keys(TIMES), 'cause'];
 
-/** The value of a field for local times. @param {string} time */
-function localTime(time) {
-  const date = new Date(time);
-  return isNaN(+date) ? '' : new Date(+date - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
-}
+/** @type {import('../parts/filter_field.js').Format} */
+const LOCAL_TIME = {
+  valueOf: (local) => new Date(local).toISOString(),
+  textOf(time) {
+    const date = new Date(time);
+    return isNaN(+date) ? '' : new Date(+date - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
+  },
+};
 
-/** @param {Record<string, string>} query */
-function filterForm(query) {
-  /** @param {string} name @param {(value: string) => string} convert */
-  const control = (name, convert) => ({
-    name,
-    value: query[name] ?? '',
-    onchange: (/** @type {any} */ { target }) =>
-      location.assign(changed({ [name]: target.value && convert(target.value) })),
-  });
-  const trim = (/** @type {string} */ text) => text.trim();
-  const utc = (/** @type {string} */ local) => new Date(local).toISOString();
+function filterForm() {
+  const onchange = (/** @type {any} */ { target }) => location.assign(changed({ cause: target.value }));
   return h('div.filters', { role: 'group', 'aria-label': 'Filters' },
-    field('Cause', h('select', control('cause', trim), h('option', { value: '' }, 'Any'),
+    field('Cause', h('select', { name: 'cause', value: here().query.cause ?? '', onchange },
+      h('option', { value: '' }, 'Any'),
       Object.entries(CAUSES).map(([value, [, , words]]) => h('option', { value }, words)))),
-    Object.entries(TEXTS).map(([name, label]) =>
-      field(label, h('input', { ...control(name, trim), autocapitalize: 'off' }))),
-    Object.entries(TIMES).map(([name, label]) => field(label,
-      h('input', { ...control(name, utc), type: 'datetime-local', max: '9999-12-31T23:59',
-        value: localTime(query[name]) }))));
+    Object.entries(TEXTS).map(([name, label]) => field(label, filterField(name, {}))),
+    Object.entries(TIMES).map(([name, label]) =>
+      field(label, filterField(name, { type: 'datetime-local', max: '9999-12-31T23:59' }, LOCAL_TIME))));
 }
 
 /** @param {import('../lib/place.js').Place} place @returns {Promise<import('../parts/layout.js').Page>} */
@@ -50,7 +44,7 @@ export async function events({ query }) {
         Object.values(filters).some(Boolean) && link(href(['events']), 'Clear the filters')],
     }),
     h('section.card', { 'aria-label': 'Events' },
-      filterForm(query),
+      filterForm(),
       typeof page === 'string'
         ? h('div', { role: 'alert' }, callout('bad', page))
         : [timeline(page.events, { partial: page.partial }), eventPager(page, query.before)]),

@@ -1,5 +1,6 @@
 /** @import {EventPage, InstancePage, Overrides} from '../lib/documents.js' */
-import { drainHost, endDrainsOfHost } from '../actions/drain.js';
+import { drainHost } from '../actions/drain.js';
+import { endDrainsOfHost } from '../actions/end_drain.js';
 import { loadHistoryCard } from '../history/card.js';
 import { read } from '../lib/api.js';
 import { hostHref, href } from '../lib/place.js';
@@ -11,7 +12,6 @@ import { button, callout, card, heading, items, link } from '../parts/layout.js'
 import { shareText } from '../parts/states.js';
 
 const ALIASES_MAX = 20;
-const ORPHANS_MAX = 50;
 
 /** @param {import('../lib/place.js').Place} place @returns {Promise<import('../parts/layout.js').Page>} */
 export async function host(place) {
@@ -40,7 +40,7 @@ export async function host(place) {
       above: 'Host',
       title: name,
       below: counts.instances > 0
-        ? [shareText(list.states), others.length > 0 && ` Also known as ${others.slice(0, 3).join(', ')}.`]
+        ? [shareText(list.states), others.length > 0 && ` Also known as ${others.join(', ')}.`]
         : 'No instance is registered on this host.',
       actions: may('operate') && [
         counts.drained + absent.length > 0 && button('End drains…', () => endDrainsOfHost(name, leftOut + unknown)),
@@ -53,7 +53,7 @@ export async function host(place) {
     unplaced > 0 && callout('warn', unknown, 'They may be of this host.'),
     counts.instances > 0 && instanceList(list),
     absent.length > 0 &&
-      card('Drains of instances that have left', null, items(absent.slice(0, ORPHANS_MAX).map(orphanItem))),
+      card('Drains of instances that have left', null, items(absent.map(orphanItem))),
     historyCard(),
     card('Latest events', link(href(['events'], filter), 'All events'),
       timeline(history.events, { partial: history.partial })),

@@ -1,13 +1,16 @@
 // All hosts. The registry knows a host only by the address that its instances have registered.
 /** @import {Host, HostPage} from '../lib/documents.js' */
-import { drainHost, endDrainsOfHost } from '../actions/drain.js';
+import { drainHost } from '../actions/drain.js';
+import { endDrainsOfHost } from '../actions/end_drain.js';
 import { read } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { serviceText } from '../lib/names.js';
 import { hostHref, href, serviceHref } from '../lib/place.js';
 import { may } from '../lib/session.js';
 import { count, number } from '../lib/text.js';
+import { filterField } from '../parts/filter_field.js';
 import { badge, button, chips, heading, link, note, pager, table } from '../parts/layout.js';
+import { hostShortcut, isHost, shortcuts } from '../parts/matches.js';
 import { gauge, LOOKS, overrideSentence, troubleText } from '../parts/states.js';
 import { welcome } from '../parts/welcome.js';
 
@@ -33,7 +36,8 @@ function row(host) {
     h('td.subject', null,
       h('p.lead', null, link(hostHref(address), address), name && h('span.port', null, ` ${name}`)),
       h('p.why', null, services.map((one, at) => [at > 0 && ', ', link(serviceHref(one), serviceText(one))]),
-        host.services_total > services.length && ` and ${number(host.services_total - services.length)} more`),
+        host.services_total > services.length &&
+          [' and ', link(hostHref(address), `${number(host.services_total - services.length)} more`)]),
       host.drain && h('p.why', null, overrideSentence(host.drain, null),
         absent > 0 && ` ${count(absent, 'drained instance is', 'drained instances are')} not registered now.`)),
     h('td.share', null, h('b', null, number(states.up)), ` of ${number(instances)}`),
@@ -46,8 +50,8 @@ function row(host) {
 
 /** @param {import('../lib/place.js').Place} place @returns {Promise<import('../parts/layout.js').Page>} */
 export async function hosts({ query: { q, health = '', after } }) {
-  /** @type {HostPage} */
-  const page = await read('hosts', { limit: 100, q, health, after });
+  /** @type {[HostPage, boolean]} */
+  const [page, isExact] = await Promise.all([read('hosts', { limit: 100, q, health, after }), Boolean(q) && isHost(q)]);
   const choices = Object.entries(CHOICES).map(([value, word]) => ({ value, word, count: page.health[value] }));
   const all = choices.reduce((sum, choice) => sum + choice.count, 0);
   const heads =
@@ -57,8 +61,10 @@ export async function hosts({ query: { q, health = '', after } }) {
     : `${count(all, 'host')}.`;
   const view = () => [
     heading({ title: 'Hosts', below }),
+    isExact && shortcuts('Exact match', hostShortcut(q)),
     all === 0 && !q ? welcome() : h('section.card', { 'aria-label': 'Hosts' },
-      h('header', null, chips('health', health, [{ value: '', word: 'All', count: all }, ...choices])),
+      h('header', null, chips('health', health, [{ value: '', word: 'All', count: all }, ...choices]),
+        filterField('q', { type: 'search', 'aria-label': 'Filter the hosts', placeholder: 'Address or name' })),
       page.hosts.length > 0 ? table('services', heads, page.hosts.map(row)) : note('No host matches.'),
       (after || page.next) &&
         pager(`${page.hosts.length} of ${count(page.total, 'host')}, troubled ones first.`, 'after', after, page.next)),

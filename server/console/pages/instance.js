@@ -1,10 +1,10 @@
-/** @import {Check, EventPage, Instance, InstancePage, Key} from '../lib/documents.js' */
+/** @import {Check, EventPage, Instance, Key} from '../lib/documents.js' */
 /** @import {Overrides, OwnNode, Preservations} from '../lib/documents.js' */
 /** @import {Item, Page} from '../parts/layout.js' */
-import { drainButton } from '../actions/drain.js';
+import { drainButtons } from '../actions/drain_buttons.js';
 import { enableButton } from '../actions/enable.js';
 import { perScope, preservationItem } from '../actions/release.js';
-import { keyOf } from '../actions/targets.js';
+import { keyOf, presentInstance } from '../actions/targets.js';
 import { weightButton } from '../actions/weight.js';
 import { loadHistoryCard } from '../history/card.js';
 import { instancePath, orNull, read } from '../lib/api.js';
@@ -98,8 +98,7 @@ function reasons(instance, preservations, own) {
 
 /** @param {Key} key @returns {Promise<Instance | null>} */
 async function loadInstance(key) {
-  /** @type {InstancePage} */
-  const { instances: [row] } = await read('instances', key);
+  const row = await presentInstance(key);
   if (!row) return null;
   // A row lacks the times of the lease, and long metadata.
   const rest = await read(instancePath(key)).catch(orNull(404, 410));
@@ -141,7 +140,7 @@ export async function instance(place) {
         title: key.id,
         beside: badge(found ? lookOf(found) : { tone: 'quiet', icon: 'gone', word: 'Not registered' }),
         below: !found && absence(history, !before),
-        actions: found && [enableButton(found), weightButton(found), drainButton(found, { class: 'primary' })],
+        actions: found && [enableButton(found), weightButton(found), drainButtons(found, { class: 'primary' })],
       }),
       flappingCard(),
       why.length > 0 && card('Why', null, items(why)),

@@ -18,7 +18,7 @@ import { card, items, link } from '../parts/layout.js';
 import { loadOutages } from '../parts/outages.js';
 import { loadProblems } from '../parts/problems.js';
 import { readServices, serviceTable } from '../parts/service_list.js';
-import { lookOfService, outagePhrase, SERVICE_STATES, serviceCounts } from '../parts/service_states.js';
+import { lacksCover, lookOfService, outagePhrase, SERVICE_STATES, serviceCounts } from '../parts/service_states.js';
 import { countStates, LOOKS, STATES } from '../parts/states.js';
 import { welcome } from '../parts/welcome.js';
 
@@ -56,6 +56,15 @@ function reserveVerdict(summary, { onReserve }) {
   return onReserve.length > 0 && { ...LOOKS.on_reserve, word: `${subject} on reserve` };
 }
 
+/** No alert tells of an idle reserve that has failed. @param {InstancePage} failing reserves @returns {Look | false} */
+function coverVerdict({ total, services, next }) {
+  const bare = Object.keys(services).filter((name) => lacksCover(services[name]));
+  const word = bare.length > 0 && !next
+    ? `${subjectOf(bare)} ${bare.length === 1 ? 'has' : 'have'} no working reserve`
+    : `${some(total, 'reserve', 'is', 'are')} failing`;
+  return total > 0 && { ...LOOKS.on_reserve, word };
+}
+
 /** The outages tell what the alerts about their services say.
  * @param {import('../lib/documents.js').Alert} alert @param {Outages} outages */
 function isTold({ names, services = [] }, { worst }) {
@@ -81,8 +90,8 @@ function drainVerdict({ drains }) {
 }
 
 /** @param {Summary} summary @param {Outages} outages @param {Cluster} cluster @param {number} failing
- * @param {boolean} preserving @returns {Look[]} the worst first */
-function verdicts(summary, outages, cluster, failing, preserving) {
+ * @param {InstancePage} reserves those that fail @param {boolean} preserving @returns {Look[]} the worst first */
+function verdicts(summary, outages, cluster, failing, reserves, preserving) {
   const { members, notes, alerts } = cluster;
   const cut = members.filter(({ state }) => state === 'unreachable').length;
   const isOutOnReserve = outages.onReserve.some(({ outage }) => outage);
@@ -97,6 +106,7 @@ function verdicts(summary, outages, cluster, failing, preserving) {
     failing > 0 && { ...LOOKS.degraded, word: `${some(failing, 'instance', 'is', 'are')} failing` },
     !isOutOnReserve && reserveVerdict(summary, outages),
     drainVerdict(cluster),
+    coverVerdict(reserves),
   ].filter((one) => one !== false);
   if (found.length > 0) return found;
   /** @type {Look} */
@@ -149,11 +159,13 @@ export async function overview({ query }) {
     read('self-preservation'), read('events', { order: 'newest', limit: ROWS, absent: 'true' }),
     loadHistory({}, query.range),
   ]);
-  const [outages, states, { services, reduced }] =
-    await Promise.all([loadOutages(summary), countStates(summary, {}), loadServices(summary)]);
+  const [outages, states, { services, reduced }, reserves] = await Promise.all([
+    loadOutages(summary), countStates(summary, {}), loadServices(summary),
+    read('instances', { health: 'failing', reserve: true, limit: 20 }),
+  ]);
   const { problems, cutShort } = await loadProblems({ summary, outages, failing, scopes, cluster });
   const { members } = cluster;
-  const looks = verdicts(summary, outages, cluster, failing.total, scopes.length > 0);
+  const looks = verdicts(summary, outages, cluster, failing.total, reserves, scopes.length > 0);
   const allFailing = failing.total > 0 && link(href(['instances']), count(failing.total, 'failing instance'));
   const view = () => [
     headline(summary, states, looks),

@@ -11,7 +11,9 @@ import { timeline } from '../parts/events.js';
 import { loadFlappingCard } from '../parts/flapping.js';
 import { instanceList, loadList } from '../parts/instance_list.js';
 import { callout, card, chips, heading, items, link } from '../parts/layout.js';
-import { lookOfService, outageSentences, serviceBadges, serviceSentence } from '../parts/service_states.js';
+import {
+  lacksCover, lookOfService, outageSentences, serviceBadges, serviceSentence,
+} from '../parts/service_states.js';
 import { countStates, gauge } from '../parts/states.js';
 
 /** The service's row, and the list of its own instances, or of its reserves if it has none or the URL asks for those.
@@ -29,7 +31,7 @@ async function loadInstances(asked, place) {
     : list.states;
   const tabs = own > 0 && chips('show', showsReserves ? 'reserves' : '', [
     { value: '', word: 'Own', count: own }, { value: 'reserves', word: 'Reserves', count: state.instances - own },
-  ], 'Own instances or reserves');
+  ], 'Own instances or reserves', { state: null });
   return { name, state, suggestion, list, states, tabs };
 }
 
@@ -59,6 +61,8 @@ export async function service(place) {
       actions: (state?.gone_since || (state?.outage && state.own?.instances === 0)) && retireButton('service', name),
     }),
     state && outageSentences(state) && callout(lookOfService(state).tone, outageSentences(state)),
+    state && lacksCover(state) && callout('warn', 'It has no cover: ',
+      link(href(['services', name], { show: 'reserves' }), 'no reserve'), ' of it could take calls.'),
     state?.instances > 0 && instanceList(list, tabs),
     flappingCard?.(),
     preserving.length > 0 && card('Self-preservation', null, items(preserving.map(preservationItem))),

@@ -1,7 +1,8 @@
 // The drains on the overview. Those of one host are one item, with one button.
 /** @import {Alerts, DrainedHost} from '../lib/documents.js' */
 /** @import {Item} from './layout.js' */
-import { drainButton, endDrainsOfHost } from '../actions/drain.js';
+import { drainButtons } from '../actions/drain_buttons.js';
+import { endDrainsOfHost } from '../actions/end_drain.js';
 import { keyOf } from '../actions/targets.js';
 import { h } from '../lib/dom.js';
 import { instanceText } from '../lib/names.js';
@@ -39,7 +40,7 @@ export function drainItem(host) {
   if (!address || (drainsOn(host) === 1 && !host.new_instances)) {
     return { ...look, key: `drain ${keyOf(example)}`, text: overrideSentence(example, host.since),
       title: [link(instanceHref(example), instanceText(example)), state],
-      aside: drainButton({ ...example, override: example }, { class: 'small' }) };
+      aside: drainButtons({ ...example, override: example }, { class: 'small' }) };
   }
   return { ...look, key: `drain ${address}`, text: hostSentence(host),
     title: ['Host ', link(hostHref(address), address), name && ` (${name})`, state],

@@ -10,8 +10,6 @@ import { ago, at, count, moment } from '../lib/text.js';
 import { card, items, link } from './layout.js';
 import { LOOKS } from './states.js';
 
-const CARD_ROWS = 6;
-
 /** "It has crashed 13 times since 02:14:07, last 40 s ago. That began with the change 3.1.0 → 3.2.0."
  * @param {Flapping} one */
 function flappingSentence(one) {
@@ -46,7 +44,7 @@ export async function loadFlappingCard(service, id) {
   const { flapping } = await read('alerts');
   const here = flapping.filter((one) => one.service === service.toLowerCase() && one.id === (id ?? one.id));
   return () => here.length > 0 && card('Flapping', count(here.length, 'instance'),
-    items(here.slice(0, CARD_ROWS).map((one) => {
+    items(here.map((one) => {
       const item = flappingItem(one);
       return { ...item, text: [item.text, ' Without a further failure, this ends at ', moment(one.until), '.'] };
     })));

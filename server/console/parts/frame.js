@@ -15,19 +15,21 @@ const SECTIONS = {
 };
 const TYPING_PAUSE_MS = 150;
 
-const search = { typed: here().query.q ?? '', timer: 0 };
+/** Other pages have their own filter with this name. */
+const searched = () => (here().path[0] === 'instances' && here().query.q) || '';
+
+const search = { typed: searched(), timer: 0 };
 
 /** Call it when the user has followed a link. */
 export function resetSearch() {
   clearTimeout(search.timer);
-  search.typed = here().query.q ?? '';
+  search.typed = searched();
 }
 
 function showResults() {
   clearTimeout(search.timer);
-  const { path, query } = here();
   // A search is one step in the history, however many letters it has.
-  const change = path[0] === 'instances' && query.q ? 'replaceState' : 'pushState';
+  const change = searched() ? 'replaceState' : 'pushState';
   history[change](null, '', href(['instances'], { q: search.typed.trim() }));
   session.refresh();
 }
@@ -46,7 +48,7 @@ function searchBox() {
   return h('form.search', { role: 'search', onsubmit },
     icon('search'),
     h('input', {
-      id: 'search', type: 'search', value: search.typed, oninput, maxlength: 200, autocomplete: 'off',
+      id: 'search', type: 'search', value: search.typed, oninput, autocomplete: 'off',
       autocapitalize: 'off', spellcheck: 'false', placeholder: 'Name, id, address, zone, metadata',
       'aria-label': 'Search', 'aria-keyshortcuts': '/',
     }),

@@ -2,8 +2,10 @@
 /** @import {Counts, Instance, InstancePage, Overrides, States} from '../lib/documents.js' */
 /** @import {Place, Query} from '../lib/place.js' */
 /** @import {Item} from './layout.js' */
-import { drain, drainButton, endDrains } from '../actions/drain.js';
+import { drain } from '../actions/drain.js';
+import { drainButtons } from '../actions/drain_buttons.js';
 import { enableButton } from '../actions/enable.js';
+import { endDrains } from '../actions/end_drain.js';
 import { keyOf, matching, picked } from '../actions/targets.js';
 import { weightButton } from '../actions/weight.js';
 import { read } from '../lib/api.js';
@@ -15,6 +17,7 @@ import { may, session } from '../lib/session.js';
 import { count, number } from '../lib/text.js';
 import { labelsOf } from './labels.js';
 import { badge, button, cell, chips, link, note, pager, table } from './layout.js';
+import { matchLine } from './matches.js';
 import { countStates, lookOf, overrideSentence, STATES, weightOf, whySentences } from './states.js';
 
 const ROWS = 50;
@@ -51,7 +54,7 @@ export async function loadList(scope, { query: { state = '', after } }) {
   if (!Object.hasOwn(FILTERS, state)) state = '';
   const query = { ...scope, ...FILTERS[state] };
   const [page, all] = await Promise.all([
-    read('instances', { ...query, order: 'health', limit: ROWS, after }),
+    read('instances', { ...query, order: scope.q ? 'match' : 'health', limit: ROWS, after }),
     state && read('instances', { ...scope, limit: 0 }),
   ]);
   const { counts } = all || page;
@@ -124,6 +127,7 @@ function row(list, instance) {
       h('p.lead', null,
         !list.query.service && [h('a.owner', { href: serviceHref(service) }, serviceText(service)), ' / '],
         link(instanceHref(instance), id), ' ', labelsOf(instance, 5)),
+      typeof list.query.q === 'string' && list.query.q && matchLine(instance, list.query.q),
       (origin || isReserve(instance)) &&
         h('p.why', null, isReserve(instance) ? 'Reserve' : 'Copy', origin && [' from ', origin]),
       instance.why.length > 0 &&
@@ -131,7 +135,8 @@ function row(list, instance) {
     cell('Host', endpointOf(instance)),
     cell('Zone', zone && link(href(['instances'], { zone }), zone)),
     cell('Weight', weightText(instance)),
-    h('td.buttons', null, [enableButton, weightButton, drainButton].map((make) => make(instance, { class: 'small' }))));
+    h('td.buttons', null,
+      [enableButton, weightButton, drainButtons].map((make) => make(instance, { class: 'small' }))));
 }
 
 /** A drain whose instance has left. @param {Overrides['overrides'][0]} override @returns {Item} */
@@ -142,7 +147,7 @@ export function orphanItem(override) {
     icon: 'paused',
     title: [link(instanceHref(override), instanceText(override)), ' will be drained if it returns'],
     text: overrideSentence(override, null),
-    aside: drainButton({ ...override, override }, { class: 'small' }),
+    aside: drainButtons({ ...override, override }, { class: 'small' }),
   };
 }
 
@@ -154,6 +159,7 @@ export function instanceList(list, aside) {
   selection.of = filters;
   const choices = [{ value: '', word: 'All', count: counts.instances },
     ...Object.entries(STATES).map(([value, { word }]) => ({ value, word, count: states[value] }))];
+  const first = page.exact ? 'exact matches' : 'troubled ones';
   const operable = page.instances.filter((one) => may('operate', one.service));
   const heads = [
     may('operate') && (operable.length > 0 ? checkbox(list, operable, 'Select all on this page') : h('span')),
@@ -165,7 +171,7 @@ export function instanceList(list, aside) {
       ? table('instances', heads, page.instances.map((one) => row(list, one)))
       : note('No instance matches.'),
     (after || page.next) &&
-      pager(`${page.instances.length} of ${count(page.total, 'instance')}, troubled ones first.`,
+      pager(`${page.instances.length} of ${count(page.total, 'instance')}, ${first} first.`,
         'after', after, page.next),
     may('operate') && selectionBar(list));
 }

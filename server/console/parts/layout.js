@@ -80,11 +80,12 @@ export const cell = (label, ...content) => h('td.minor', { 'data-label': label }
 /**
  * Links that set one filter. A choice that would find nothing is left out.
  * @param {string} name @param {string} current @param {{value: string, word: string, count: number}[]} choices
+ * @param {import('../lib/place.js').Query} [others] changes of the filters that the counts ignore
  */
-export function chips(name, current, choices, label = 'Filter') {
+export function chips(name, current, choices, label = 'Filter', others = {}) {
   const offered = choices.filter(({ value, count }) => count > 0 || value === current || value === '');
   return h('nav.chips', { 'aria-label': label }, offered.map(({ value, word, count }) =>
-    h('a', { key: value, href: changed({ [name]: value }), 'aria-current': value === current && 'true' },
+    h('a', { key: value, href: changed({ ...others, [name]: value }), 'aria-current': value === current && 'true' },
       word, ' ', h('b', null, number(count)))));
 }
 

@@ -3,8 +3,9 @@
 /** @import {Preservation, Summary} from '../lib/documents.js' */
 /** @import {Item} from './layout.js' */
 import { drainHost } from '../actions/drain.js';
+import { lossesOf, NO_LOSSES, serviceNames } from '../actions/losses.js';
 import { perScope, preservationItem } from '../actions/release.js';
-import { emptiedServices, keyOf, matching, whatCallersFind } from '../actions/targets.js';
+import { findPresent, keyOf } from '../actions/targets.js';
 import { addCallers } from '../calls/problems.js';
 import { instancePath, orNull, read } from '../lib/api.js';
 import { h } from '../lib/dom.js';
@@ -73,9 +74,9 @@ async function groupItem(group, cutShort, own) {
 
 /** @param {OverdueHost} host @returns {Promise<Problem>} */
 async function overdueItem({ address, host_name: name, instances, up }) {
-  const found = up > 0 && await matching({ host: address })().catch(() => null); // the dialog warns too
-  const emptied = found ? emptiedServices(found).map(serviceText) : [];
-  const names = emptied.length > ROWS ? count(emptied.length, 'service') : emptied.join(', ');
+  const { emptied, callersFind } = up > 0
+    ? await findPresent([{ host: address }]).then(lossesOf).catch(() => NO_LOSSES) // the dialog warns too
+    : NO_LOSSES;
   return {
     key: address,
     host: address,
@@ -84,8 +85,8 @@ async function overdueItem({ address, host_name: name, instances, up }) {
     title: ['Host ', link(hostHref(address), address), name && ` (${name})`, ' may be dead'],
     text: [`It has ${count(instances, 'instance')}, and none shows a sign of life.`,
       up > 0 && ' A drain stops the calls at once.',
-      found && names && h('b', null, ` But it takes the last UP instance of ${names} away, `,
-        `so callers find ${whatCallersFind(found)}.`)],
+      emptied.length > 0 && h('b', null, ` But it takes the last UP instance of ${serviceNames(emptied)} away, `,
+        `so callers find ${callersFind}.`)],
     aside: up > 0 && may('operate') && button('Drain host…', () => drainHost(address),
       { class: 'small', 'aria-label': `Drain host ${address}` }),
   };

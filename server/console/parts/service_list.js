@@ -3,10 +3,10 @@ import { read } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { groupText, partsOf } from '../lib/names.js';
 import { serviceHref } from '../lib/place.js';
-import { ago, count, number } from '../lib/text.js';
+import { ago, number } from '../lib/text.js';
 import { labels } from './labels.js';
 import { link, table } from './layout.js';
-import { lookOfService, ownStates, serviceBadges } from './service_states.js';
+import { lookOfService, ownStates, reserveText, serviceBadges } from './service_states.js';
 import { gauge, sizeOf, troubleText } from './states.js';
 
 /** @param {Service} service @param {boolean} brief */
@@ -17,7 +17,7 @@ function row(service, brief) {
   const reserves = service.instances - sizeOf(states);
   const trouble = service.gone_since ? ['emptied ', ago(service.gone_since)]
     : [troubleText(states), service.flapping && `${number(service.flapping)} flapping`,
-      failover ? `served by ${failover.served_by}` : reserves > 0 && count(reserves, 'reserve')]
+      failover ? `served by ${failover.served_by}` : reserves > 0 && reserveText(service)]
       .filter(Boolean).join(', ');
   return h(`tr.${look.tone}`, { key: service.name },
     h('td.state', null, serviceBadges(service).map((one) => h('div', null, one))),

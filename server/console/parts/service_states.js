@@ -3,7 +3,7 @@
 import { h } from '../lib/dom.js';
 import { OUTAGE_CAUSE_WORDS } from '../lib/outage_causes.js';
 import { hasReserveApart } from '../lib/own_instances.js';
-import { at, duration, moment, now } from '../lib/text.js';
+import { at, count, duration, moment, now, number } from '../lib/text.js';
 import { badge } from './layout.js';
 import { LOOKS, shareText } from './states.js';
 
@@ -54,6 +54,17 @@ export function outageSentences({ outage, failover, own, gone_since: gone }) {
   return own?.instances
     ? [reserve, ' has been in use since ', since, ', because too few of its own instances can take calls. ']
     : [reserve, ' has served its callers since ', since, ', because it has no own instance here. '];
+}
+
+/** Whether it has own instances and reserves, but none of these could take its calls. @param {ServiceState} service */
+export const lacksCover = ({ own, reserves }) => Boolean(own?.instances) && !reserves;
+
+/** "2 reserves", "1 of 2 reserves working". @param {ServiceState} service */
+export function reserveText(service) {
+  const all = service.instances - (service.own?.instances ?? 0);
+  const working = (service.reserves?.idle ?? 0) + (service.reserves?.in_use ?? 0);
+  if (working === 0) return 'no working reserve';
+  return working < all ? `${number(working)} of ${count(all, 'reserve')} working` : count(all, 'reserve');
 }
 
 /** @param {ServiceState} service @param {States} states of its own instances */

@@ -87,10 +87,14 @@ export function patienceSentence({ check, lease, why }, own) {
 /** Whether muster-sync has written it, so that it reports the status of its original. @param {string} id */
 const isCopy = (id) => id.startsWith('muster-sync.');
 
+/** One for each owner, and at most one without. @param {{override: Override | null}} instance */
+export const overridesOf = ({ override }) => override?.drains ?? (override ? [override] : []);
+
 /** Whether a Nacos client has registered it with `enabled=false`, and nobody has put it online.
  * @param {Instance} instance */
 export const isDisabled = ({ id, metadata, reported_status: reported, override }) =>
-  !isCopy(id) && Object.hasOwn(metadata, 'nacos-name') && reported === 'OUT_OF_SERVICE' && override?.value !== 'UP';
+  !isCopy(id) && Object.hasOwn(metadata, 'nacos-name') && reported === 'OUT_OF_SERVICE' &&
+  !overridesOf({ override }).some(({ value }) => value === 'UP');
 
 /** @param {string} text */
 export const quoted = (text) => h('q', null, text);
