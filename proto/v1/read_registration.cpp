@@ -171,6 +171,7 @@ constexpr std::array fields{
     Field{"home_node", &Reader::ignored},
     Field{"renews_at", &Reader::ignored},
     Field{"why", &Reader::ignored_objects},
+    Field{"exact", &Reader::ignored_flag},
 };
 
 constexpr auto names = [] {

@@ -52,6 +52,7 @@ class Searching(ConsoleTest):
         self.assertEqual([(one["id"], one.get("exact")) for one in rows[:4]],
                          [("x", True), ("w999", True), ("w850", None), ("w0", None)])
         self.assertEqual((len(rows), len({one["id"] for one in rows})), (113, 113))
+        self.assertEqual(self.node.put(path_of("web", "w999"), rows[1]).status, 200)  # a row can be sent back
 
     def test_a_match_in_long_metadata_is_shown_as_text(self) -> None:
         padding = {f"a{number:02}": "x" * 200 for number in range(25)}
