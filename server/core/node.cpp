@@ -56,7 +56,7 @@ class Node::Impl {
   Ports ports{part, prober};
   Suspects suspects{part, leases, prober, ports};
   Census census{part, prober, ports, suspects};
-  Checks checks{part, overrides, ports, suspects, census};
+  Checks checks{part, leases, overrides, ports, suspects, census};
   Successors successors{part, leases, census, checks};
   FailureDetector detector{part, leases, prober, ports, suspects, census, checks};
   Liveness liveness{part, leases, overrides, ports, suspects, census, checks, successors};

@@ -44,10 +44,12 @@ bool Census::can_hide_early(const Count& count) const {
          rules_.floor_percent < 100;
 }
 
-/// Whether refusals need a sample.
-bool Census::is_large(const Slot& slot, const Count& count) const {
-  const Scope* leases = slot.scopes.service;
-  return rules_.enabled && leases != nullptr && std::min(count.all, leases->addresses.all()) >= rules_.instances_min;
+/// Whether a refusal waits for the sample, in a service of this size.
+bool Census::needs_majority(const Examined& instance, std::size_t size) const {
+  if (!rules_.enabled || !instance.probes.is_refused) return false;
+  if (instance.probes.is_only_refused && !has_probed_all_) return true;
+  const Scope* leases = instance.slot->scopes.service;
+  return leases != nullptr && std::min(size, leases->addresses.all()) >= rules_.instances_min;
 }
 
 bool Census::has_others_serving(const Service& service, std::size_t beside) const {
@@ -71,6 +73,7 @@ Census::Count Census::count(std::span<const Examined> instances, std::size_t lis
       continue;
     }
     if (instance.probes.is_failing) ++out.unresponsive;
+    if (instance.probes.is_failing && instance.probes.is_unchecked && !instance.is_overdue) ++out.undecided;
     if (instance.is_overdue && !slot.port_speaks_for_it())
       ++(awaits_first_result(instance) ? out.undecided : out.overdue);
   }
@@ -118,9 +121,10 @@ Census::OfService Census::count_service(std::span<const Examined> instances) {
 
   std::optional<Monotonic> wanted_since;
   for (const Examined& instance : instances) {
-    if (can_hide_early(registry_)) wanted_since = std::max(wanted_since, instance.probes.needs_sample_since);
+    if (can_hide_early(registry_) && !instance.seen.was_found_dead)
+      wanted_since = std::max(wanted_since, instance.probes.needs_sample_since);
     // A crash should not wait for the next sample if the last one is that recent.
-    if (instance.probes.is_refused && is_large(*instance.slot, now))
+    if (needs_majority(instance, now.all))
       wanted_since = std::max(wanted_since, std::optional(instance.probes.first_failure - sample_period_min));
   }
   if (wanted_since) take_sample(service, *wanted_since, out);
@@ -152,9 +156,10 @@ Surroundings Census::surroundings(const Examined& instance, const OfService& ser
     if (is_too_much || instance.seen.was_found_dead) out.majority = Majority::fails;
     return out;
   }
-  const bool needs_majority = is_large(slot, service.count);
-  out.may_be_firewalled = (is_registry_firewalled_ || (needs_majority && service.majority != Majority::responds)) &&
-                          applies(Rule::many_refusals_wait) && applies(Guess::many_refusals);
+  const std::size_t size = service.count.all - std::min(service.count.all, service.left_out);
+  const bool waits = needs_majority(instance, size) && service.majority != Majority::responds;
+  out.may_be_firewalled =
+      (is_registry_firewalled_ || waits) && applies(Rule::many_refusals_wait) && applies(Guess::many_refusals);
   return out;
 }
 
@@ -185,6 +190,7 @@ void Census::take_sample(const Service& service, Monotonic wanted_since, OfServi
     out.majority = evaluate(sample, out.count);
   }
   out.sampled = sample.began;
+  out.left_out = sample.left_out;
 }
 
 /// The same instances are drawn each time, so that the result does not vary by chance.

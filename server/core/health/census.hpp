@@ -3,7 +3,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -29,13 +28,15 @@ struct Examined {
 /// network, so the node probes a *sample* of 16 of them. It leaves out reserves, and ports that it has never reached.
 ///
 /// * Silence hides only while half of the service responds, and at most half of the registry fails.
-/// * A refusal waits for half of the service only if that has `instances_min` instances at as many addresses. A smaller
-///   one may well crash as a whole. It also waits while most of the registry fails, in three services or more.
+/// * A refusal waits for half of the service only if that has `instances_min` (10) instances at as many addresses. A
+///   smaller one may well crash as a whole. But a refusal that a node finds at its start waits at any size, unless the
+///   node is alone and has probed all. Any refusal waits while most of the registry fails, in three services or more.
+/// * No refusal waits once the heartbeat is late. Recorded crashes leave the service's count.
 ///
 /// **For overdue instances, the threshold is the floor.** A service *fails open* if none of its instances serves. It
-/// also does so if at least `failing_min` fail together, and less than `floor_percent` serve, of the service or of the
-/// whole registry. When that ends, all are probed again before any is hidden. If some have returned, the rest get two
-/// more intervals, so that the first do not get all calls.
+/// also does so if at least `failing_min` (5) fail together, and less than `floor_percent` (50) serve, of the service
+/// or of the whole registry. When that ends, all are probed again before any is hidden. If some have returned, the rest
+/// get two more intervals, so that the first do not get all calls.
 class Census : NodePart {
  public:
   struct Count {
@@ -49,6 +50,7 @@ class Census : NodePart {
     Count count;
     Majority majority = Majority::unknown;  ///< by the sample
     Monotonic sampled = never;              ///< when that began
+    std::size_t left_out = 0;               ///< instances that no sample can have
     bool is_short = false, may_be_short = false;
     bool has_improved = false;  ///< since the last review, so all its instances should be probed again
   };
@@ -61,6 +63,8 @@ class Census : NodePart {
   OfService count_service(std::span<const Examined> instances);
   Surroundings surroundings(const Examined& instance, const OfService& service) const;
   void note(const ProbeOutcome& outcome);
+  /// Whether this node has probed the whole registry since its start.
+  void set_has_probed_all(bool has) { has_probed_all_ = has; }
 
   /// Whether so many failures may have a common cause.
   bool are_many(std::size_t failing) const { return failing >= rules_.failing_min; }
@@ -88,7 +92,7 @@ class Census : NodePart {
   Count count(std::span<const Examined> instances, std::size_t listed) const;
   bool is_below_floor(std::size_t failing, std::size_t all) const;
   bool can_hide_early(const Count& count) const;
-  bool is_large(const Slot& slot, const Count& count) const;
+  bool needs_majority(const Examined& instance, std::size_t size) const;
   FailOpen fail_open_after(const Shortage& shortage, const Count& now, Monotonic interval) const;
   void take_sample(const Service& service, Monotonic wanted_since, OfService& out);
   void draw(const Service& service, Sample& sample);
@@ -102,6 +106,7 @@ class Census : NodePart {
   Count registry_;
   Shortage registry_shortage_;
   bool is_registry_firewalled_ = false;
+  bool has_probed_all_ = false;
   std::map<std::string, Sample, std::less<>> samples_;  ///< by service
   Monotonic this_review_ = never, last_review_ = never;
 };

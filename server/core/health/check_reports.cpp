@@ -95,7 +95,7 @@ Checks::Ttl* Checks::note_report(const Key& key, State& state, std::uint64_t id,
   ttl->reported_anywhere_ms = records_.clock().now_ms(time_.trusted().ms());
   ttl->paths.add(node, is_direct);
   note_pass(state);
-  note_sign_of_life(state, is_direct);
+  note_response(state, is_direct);
   set_in_doubt(key, state, false);
   if (state.target.stands_in) end_silence_by_pass(state, node);
   return &*ttl;
@@ -121,9 +121,7 @@ void Checks::record_report(State& state, std::uint64_t id, CheckState new_state,
 /// Whether a report may have gone to another node, or have failed because of one.
 bool Checks::may_have_missed(const Ttl& ttl) const {
   const Monotonic now = time_.running(), end = ttl.reported_at + ttl.span;
-  const Monotonic limit = settings_.self_preservation.enabled
-                              ? Monotonic(settings_.self_preservation.preserve_max_infrastructure)
-                              : doubt_to_try_port;
+  const Monotonic limit = std::max(census_.failing_open_max(), doubt_to_try_port);
   const bool came_here = ttl.paths.last() == settings_.origin.node;
   if (settings_.self_preservation.enabled && is_isolated() && !membership_.all_have_ended() && !came_here) return true;
   if (now > end + limit && ttl.state != CheckState::expired) return false;
@@ -166,8 +164,7 @@ void Checks::review_ttls(const Key& key, State& state, const std::vector<model::
 }
 
 bool Checks::is_due_for_removal(const State& state, bool most_fail) const {
-  const SelfPreservationSettings& rules = settings_.self_preservation;
-  const Monotonic longer = most_fail && rules.enabled ? Monotonic(rules.preserve_max_infrastructure) : Monotonic{0};
+  const Monotonic longer = most_fail ? census_.failing_open_max() : Monotonic{0};
   const Record& record = state.slot->entry->record;
   if (time_.running() < state.failing_since + *state.remove_after + longer || override_value(record)) return false;
   if (is_isolated() && !membership_.all_have_ended()) return false;

@@ -1,8 +1,5 @@
 #include "server/core/health/check_rounds.hpp"
 
-#include <algorithm>
-#include <chrono>
-
 #include "server/core/values/checked_record.hpp"
 
 namespace muster::core {

@@ -60,7 +60,7 @@ void Checks::conclude_rounds() {
     const bool confirms = was_blind || state.passes == 1 || (state.failures == 1 && !is_silent_for_long(state));
     schedule(key, state, confirms ? time_.awake() + confirming_pause : next_turn(state));
     if (std::exchange(state.is_hurried, false)) hurry(*state.slot);
-    to_tell_[key] = verdict_of(state);
+    to_tell_[key] = result_note_of(state);
     if (state.status_version != status_before) tell_peers();  // so that they show the result with the status
   }
 }
@@ -252,7 +252,7 @@ void Checks::set_last(State& state, LastCheck last) {
   if (last.result.passed() && state.slot->entry->succession == Succession::hides) {
     state.failing_since = time_.running();  // succession alone removes no instance
   } else if (last.result.passed()) {
-    note_sign_of_life(state, has_own_address(state.slot->entry->record));
+    note_response(state, has_own_address(state.slot->entry->record));
     state.responded_at = time_.running();
     note_pass(state);
   }
@@ -265,9 +265,9 @@ void Checks::set_last(State& state, LastCheck last) {
 
 /// The silence of a port means something only after a probe has reached it. A pass does not show that one can: it may
 /// be a TTL's, or may take longer than a probe waits. A port may open late, so it is tried again, ever more rarely.
-void Checks::note_sign_of_life(State& state, bool is_from_own_address) {
+void Checks::note_response(State& state, bool is_from_own_address) {
   Slot& slot = *state.slot;
-  Leases::note_sign_of_life(slot, time_.wall_ms());
+  leases_.note_pass(slot);
   if (!state.target.check.is_run()) return;  // it has no port, or only its name was resolved
   suspects_.note_response(slot);
   if (slot.port.was_reached())

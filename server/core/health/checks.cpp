@@ -163,7 +163,7 @@ void Checks::pass_time(bool ready) {
   });
 }
 
-peer::CheckNote Checks::verdict_of(const State& state) const {
+peer::CheckNote Checks::result_note_of(const State& state) const {
   const auto silent_for =
       std::chrono::floor<std::chrono::seconds>(time_.running() - state.silent_since.value_or(time_.running()));
   return {.step = peer::CheckStep::verdict,
@@ -178,7 +178,7 @@ peer::CheckNote Checks::verdict_of(const State& state) const {
 void Checks::tell_of_silence(const model::Origin& peer) {
   std::vector<std::pair<Key, peer::CheckNote>> notes;
   for (const auto& [key, state] : states_)
-    if (state.silent_since && state.silence_confirmed) notes.emplace_back(key, verdict_of(state));
+    if (state.silent_since && state.silence_confirmed) notes.emplace_back(key, result_note_of(state));
   for (auto& part : in_parts(notes)) outbox_.send(peer, peer::CheckNotes{std::move(part)});
 }
 

@@ -48,8 +48,15 @@ namespace muster::core {
 /// isolated. It stays longer if most checked instances are DOWN.
 class Checks : NodePart {
  public:
-  Checks(const NodePart& node, Overrides& overrides, Ports& ports, Suspects& suspects, const Census& census)
-      : NodePart(node), overrides_(overrides), ports_(ports), suspects_(suspects), census_(census), rounds_(node) {}
+  Checks(const NodePart& node, Leases& leases, Overrides& overrides, Ports& ports, Suspects& suspects,
+         const Census& census)
+      : NodePart(node),
+        leases_(leases),
+        overrides_(overrides),
+        ports_(ports),
+        suspects_(suspects),
+        census_(census),
+        rounds_(node) {}
 
   /// Returns why a registration with a check is refused, if it is. `slot` may be null.
   std::optional<Outcome> refusal(const Register& command, const Slot* slot) const;
@@ -165,7 +172,7 @@ class Checks : NodePart {
   Monotonic clock_of_turns(const State& state) const;
   Monotonic next_turn(const State& state) const;
   void begin_round(const Key& key, State& state, std::vector<model::Origin> witnesses);
-  peer::CheckNote verdict_of(const State& state) const;
+  peer::CheckNote result_note_of(const State& state) const;
   void tell_peers();
   void tell_of_silence(const model::Origin& peer);
   void conclude_rounds();
@@ -179,7 +186,7 @@ class Checks : NodePart {
   void on_failure(State& state, Confirmation confirmation, bool silence);
   bool store_run_states(const State& state, Record& record);
   void set_last(State& state, LastCheck last);
-  void note_sign_of_life(State& state, bool is_from_own_address);
+  void note_response(State& state, bool is_from_own_address);
   void set_silent(State& state, std::optional<Monotonic> since);
   void report_silence(State& state);
   void end_silence_by_pass(State& state, std::uint64_t node);
@@ -196,6 +203,7 @@ class Checks : NodePart {
   void note_pass(State& state) const;
   void tell_reports();
 
+  Leases& leases_;
   Overrides& overrides_;
   Ports& ports_;
   Suspects& suspects_;

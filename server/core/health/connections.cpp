@@ -83,7 +83,7 @@ void Connections::closed(std::uint64_t id, bool by_client) {
       ports_.note_caller(*slot, Caller{departure->address});
       leases_.make_late(*slot);
     }
-    suspects_.signal_close(*slot, time_.running(), /*is_departure=*/departure != nullptr);
+    suspects_.signal_close(*slot, departure != nullptr ? Close::departure : Close::by_client);
   }
 }
 

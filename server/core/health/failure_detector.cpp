@@ -1,14 +1,15 @@
 #include "server/core/health/failure_detector.hpp"
 
-#include <chrono>
-
 #include "server/core/base/guesses.hpp"
 #include "server/core/health/probe_targets.hpp"
 
 namespace muster::core {
 
 void FailureDetector::renew(Slot& slot, const Caller* caller, bool is_registration) {
-  if (is_checked(slot.entry->record)) return;
+  if (is_checked(slot.entry->record)) {
+    if (is_registration && suspects_.status(slot).is_unchecked) suspects_.note_response(slot);
+    return;
+  }
   if (is_unreachable(slot.entry->record)) [[unlikely]] {
     ports_.crashed(slot);
     connections_.crashed(slot);
@@ -17,10 +18,10 @@ void FailureDetector::renew(Slot& slot, const Caller* caller, bool is_registrati
     registered(slot);
     suspects_.note_response(slot);
   }
-  if (caller == nullptr || !settings_.crash_detection.enabled) return leases_.renew(slot);
+  if (caller == nullptr || !settings_.crash_detection.enabled) return leases_.renew(slot, !is_registration);
   const bool is_same_connection = connections_.note_renewal(slot, *caller);
   if (!leases_.is_home(slot) && is_same_connection && has_moved_here(slot, *caller)) leases_.become_home(slot);
-  leases_.renew(slot);
+  leases_.renew(slot, /*is_heartbeat=*/!is_registration);
   if (!leases_.is_home(slot)) return;
   ports_.learn(slot, caller);
   connections_.follow(slot, *caller);
@@ -92,6 +93,8 @@ void FailureDetector::pass_time(bool is_ready) {
   for (const Key& key : checks_.take_slow(silence_at_signal))
     if (Slot* slot = catalog_.find(key.service, key.id); slot != nullptr && slot->live)
       suspects_.signal_silence(*slot, time_.running());
+  // The results of the last signals of a sweep are there in the next tick.
+  census_.set_has_probed_all(settings_.peers == 0 && sweeps_.has_swept_own());
   sweeps_.pass_time(is_ready);
   pings_.pass_time();
 }

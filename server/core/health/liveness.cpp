@@ -167,8 +167,9 @@ void Liveness::apply(const Examined& instance, const Verdict& verdict) {
                        is_hidden ? Circumstance::none : why_shown(instance));
   suspects_.note_verdict(slot, verdict);
 
-  const bool is_hidden_as_missing = is_hidden && seen.condition == Condition::missing &&
-                                    (verdict.evidence != Evidence::host_silent || seen.monitor == Monitor::none);
+  const bool is_hidden_as_missing = seen.monitor == Monitor::none ? verdict.hidden && instance.is_overdue
+                                                                  : is_hidden && seen.condition == Condition::missing &&
+                                                                        verdict.evidence != Evidence::host_silent;
   if (!is_hidden_as_missing || seen.was_found_dead) return;
   const bool may_fail_with_others = seen.monitor == Monitor::lease && !slot.lease_has_run_out() &&
                                     unheard_for(slot) < instance.interval * 5 / 2 + time_to_probe;

@@ -23,12 +23,13 @@ bool is_pinged(const Slot* slot) {
 }  // namespace
 
 void Pings::written(Slot& slot) {
-  const auto target = allowed_host(slot, settings_);
+  const auto target = is_pinged(&slot) ? host_of(slot.entry->record) : std::nullopt;
   if (!target) return;
   const auto [host, is_new] = hosts_.try_emplace(target->address);
   if (is_new) turns_.emplace(time_.running() + ping_period, target->address);
-  if (slot.port.was_reached() || !is_unchecked(slot.entry->record) || !suspects_.finds_dead_hosts()) return;
+  if (slot.port.was_reached() || !is_unchecked(slot.entry->record)) return;
   host->second.has_unreached = true;
+  if (!suspects_.finds_dead_hosts()) return;
   ports_.learn_checked(slot, /*is_at_own_address=*/true);
 }
 
@@ -36,11 +37,13 @@ void Pings::pass_time() {
   const Monotonic now = time_.running();
   while (!turns_.empty() && turns_.begin()->first <= now) {
     const std::string& address = turns_.begin()->second;
+    const std::vector<Slot*> slots = catalog_.addresses().at(address);
+    const auto pinged = std::ranges::find_if(slots, is_pinged);
     const bool is_own_turn = suspects_.finds_dead_hosts() && checks_.owns(XXH3_64bits(address.data(), address.size()));
-    if (std::ranges::none_of(catalog_.addresses().at(address), is_pinged)) {
+    if (pinged == slots.end()) {
       hosts_.erase(address);
-    } else if (!is_own_turn || !applies(Guess::silent_ping)) {
-      hosts_.at(address).lost = 0;
+    } else if (!is_own_turn || !allowed_host(**pinged, settings_) || !applies(Guess::silent_ping)) {
+      hosts_.at(address) = {};
       turns_.emplace(now + ping_period, address);
     } else if (!prober_.ping(address)) {
       return;
@@ -60,6 +63,7 @@ void Pings::note(const ProbeOutcome& outcome) {
     for (Slot* slot : catalog_.addresses().at(address))
       if (is_pinged(slot)) written(*slot);
   if (!is_lost) return;
+  host.has_unreached = true;
   if (host.lost == 1) host.silent_since = outcome.began;
   // Nothing else would notice if the host of an unchecked instance has returned between two pings, and has died again.
   const bool repeats = host.lost >= lost_pings_to_repeat && std::has_single_bit(host.lost);

@@ -12,7 +12,9 @@ namespace muster::core {
 ///
 /// One node *pings* each host every three seconds, and twice a second once a ping is lost. A ping makes the host's
 /// kernel answer, and does not touch the instance. After three lost pings, the instances at that address get a signal
-/// of silence. Where a firewall blocks pings, that signal comes once, and their first probe ends it.
+/// of silence. Where a firewall blocks pings, that signal comes once, and their first probe ends it. An unchecked
+/// instance that had answered gets it again, ever more rarely. It stays UP while its host answers, even without its
+/// process.
 class Pings : NodePart {
  public:
   Pings(const NodePart& node, Prober& prober, Ports& ports, Suspects& suspects, const Checks& checks)
@@ -27,7 +29,7 @@ class Pings : NodePart {
   struct Host {
     unsigned lost = 0;  ///< pings in a row
     Monotonic silent_since{0};
-    bool has_unreached = false;  ///< it may have unchecked instances whose first ping was lost
+    bool has_unreached = true;  ///< it may have unchecked instances for which no ping has been answered
   };
 
   Prober& prober_;

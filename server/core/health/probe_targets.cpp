@@ -12,13 +12,6 @@
 namespace muster::core {
 namespace {
 
-std::optional<ProbeTarget> host_of(const Record& record) {
-  const std::string_view text = model::addresses_in(*record.registration->payload).address;
-  const auto address = model::parse_ip_address(text);
-  if (!address || model::is_unspecified(*address)) return std::nullopt;
-  return ProbeTarget{text.contains(':') ? model::to_string(*address) : std::string(text)};
-}
-
 bool is_allowed(const ProbeTarget& target, const Slot& slot, const Settings& settings) {
   if (!settings.crash_detection.enabled) return false;
   const Record& record = slot.entry->record;
@@ -36,6 +29,13 @@ bool is_unchecked(const Record& record) {
     return check.kind == model::CheckKind::none || (check.kind == model::CheckKind::ttl && is_endless);
   };
   return is_checked(record) && std::ranges::all_of(checks_of(record), never_fails);
+}
+
+std::optional<ProbeTarget> host_of(const Record& record) {
+  const std::string_view text = model::addresses_in(*record.registration->payload).address;
+  const auto address = model::parse_ip_address(text);
+  if (!address || model::is_unspecified(*address)) return std::nullopt;
+  return ProbeTarget{text.contains(':') ? model::to_string(*address) : std::string(text)};
 }
 
 std::optional<ProbeTarget> port_of(const Record& record, bool is_second) {

@@ -14,6 +14,8 @@ namespace muster::core {
 /// connections to its port, and some servers, such as MySQL, block a host that makes many. So its host is pinged.
 bool is_unchecked(const Record& record);
 
+/// Empty unless its address is that of a host.
+std::optional<ProbeTarget> host_of(const Record& record);
 /// The port that the instance's check connects to, or else a port that it has registered.
 std::optional<ProbeTarget> port_of(const Record& record, bool is_second);
 /// Tells peers which port is meant. An instance without a port has the hash of its address.

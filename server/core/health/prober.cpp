@@ -34,7 +34,7 @@ bool Prober::request(Slot& slot, Urgency urgency, bool spares_port) {
 }
 
 bool Prober::ping(std::string address) {
-  if (!may_begin(Urgency::follow_up)) return false;
+  if (queued_ > 0 || !may_begin(Urgency::follow_up)) return false;
   begin(nullptr, {std::move(address)}, Urgency::follow_up);
   return true;
 }
@@ -88,7 +88,7 @@ void Prober::begin(const Slot* slot, ProbeTarget target, Urgency urgency) {
   begun_.push_back({last_id_, std::move(target), /*is_for_host=*/slot == nullptr || is_checked(slot->entry->record)});
   if (slot == nullptr) return;
   running.key_hash = slot->key_hash;
-  running_slots_.insert(slot->key_hash);
+  running_slots_[slot->key_hash] = last_id_;
 }
 
 std::optional<ProbeOutcome> Prober::finish(const Probed& probed) {
@@ -99,14 +99,13 @@ std::optional<ProbeOutcome> Prober::finish(const Probed& probed) {
   const bool says_nothing = !probed.tried || (probed.result == ProbeResult::unknown && time_.behind());
   if (!says_nothing) outcome.result = probed.result;
   if (!key_hash) return outcome;
-  running_slots_.erase(*key_hash);
+  const auto current = running_slots_.find(*key_hash);
+  if (current == running_slots_.end() || current->second != probed.id) return std::nullopt;
+  running_slots_.erase(current);
   outcome.slot = catalog_.find_live(*key_hash);
   if (outcome.slot == nullptr || (says_nothing && probed.tried)) return std::nullopt;
-  const Slot& slot = *outcome.slot;
-  if (outcome.target != (outcome.target.is_host() ? allowed_host(slot, settings_) : allowed_port(slot, settings_)))
-    return std::nullopt;
   // Only its host counts for an unchecked instance, and a host that refuses is running.
-  if (outcome.result == ProbeResult::refused && is_unchecked(slot.entry->record))
+  if (outcome.result == ProbeResult::refused && is_unchecked(outcome.slot->entry->record))
     outcome.result = ProbeResult::connected;
   return outcome;
 }

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include <boost/unordered/unordered_flat_map.hpp>
-#include <boost/unordered/unordered_flat_set.hpp>
 
 #include "server/core/health/node_part.hpp"
 
@@ -44,7 +43,7 @@ class Prober : NodePart {
 
   /// Returns false if the instance cannot be probed. An unchecked instance is pinged, unless `spares_port` is false.
   bool request(Slot& slot, Urgency urgency, bool spares_port = true);
-  /// Pings a host now. Returns false if the allowance has no room.
+  /// Pings a host now. Returns false if the allowance has no room, or requests wait.
   bool ping(std::string address);
   /// Call it when the instance ends, or gets another port.
   void forget(Slot& slot);
@@ -77,8 +76,8 @@ class Prober : NodePart {
 
   std::array<std::deque<std::uint64_t>, std::to_underlying(Urgency::follow_up) + 1> queues_;  ///< of Slot::key_hash
   std::size_t queued_ = 0;
-  boost::unordered_flat_map<std::uint64_t, Running> running_;  ///< by the id of the probe
-  boost::unordered_flat_set<std::uint64_t> running_slots_;
+  boost::unordered_flat_map<std::uint64_t, Running> running_;              ///< by the id of the probe
+  boost::unordered_flat_map<std::uint64_t, std::uint64_t> running_slots_;  ///< those ids, by Slot::key_hash
   std::vector<Probe> begun_;
   double allowance_ = settings_.crash_detection.probes_per_second;  ///< probes that may begin now
   Monotonic refilled_ = time_.awake();

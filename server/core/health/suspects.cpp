@@ -90,16 +90,23 @@ bool Suspects::has_responded(Slot& slot, const Case& open) {
   return true;
 }
 
-// --- signals
+// --- signals and responses
 
-void Suspects::signal_close(Slot& slot, Monotonic at, bool is_departure) {
+/// If an unchecked instance runs although its pings are lost, they say nothing until one is answered again.
+void Suspects::note_response(Slot& slot, bool tells_peers) {
+  const bool has_lost_pings = status(slot).is_unchecked && status(slot).is_failing;
+  end(slot, tells_peers ? std::optional(PortState::alive) : std::nullopt);
+  if (has_lost_pings) ports_.forget(slot);
+}
+
+void Suspects::signal_close(Slot& slot, Close how) {
   const Record& record = slot.entry->record;
   if (is_checked(record) || is_unreachable(record) || !should_listen(record)) return;
   const bool is_opening = Prober::is_queued(slot, Urgency::first) || prober_.is_running(slot);
-  if (!slot.port.was_reached_since_registration() && !is_opening && !is_departure) return;
+  if (!slot.port.was_reached_since_registration() && !is_opening && how != Close::departure) return;
   Case& known = open(slot);
-  known.is_departure = is_departure;
-  known.probes.signal_close(at);
+  known.close = how;
+  known.probes.signal_close(time_.running() - (how == Close::unseen ? 1min : 0min));
   known.probes.hurry(Urgency::crash, time_.running());
   advance(slot, known);
 }
@@ -175,7 +182,8 @@ void Suspects::advance(Slot& slot, Case& open, bool repeats_report) {
   const auto due = probes.due_probe(time_.running(), is_overdue ? std::optional(probe_period(slot)) : std::nullopt);
   // An unchecked instance is not hidden because a new firewall rule blocks pings: every second probe is of its port.
   if (due && !prober_.request(slot, *due, /*spares_port=*/probes.failures() % 2 == 0)) {
-    open.probes.note_probe(std::nullopt, time_.running());
+    if (probes.failures() > 0) probes = Suspect(time_.running());  // the settings have changed
+    probes.note_probe(std::nullopt, time_.running());
     findings = {};
   }
   report(slot, open, repeats_report);
@@ -185,7 +193,8 @@ bool Suspects::goes_on(const Slot& slot, const Case& open) const {
   if (is_unreachable(slot.entry->record)) return false;
   if (has_overdue_lease(slot)) return true;
   if (!may_get_calls(slot) || !settings_.crash_detection.enabled) return false;
-  return time_.running() < open.asked_until || (open.has_signal() && !open.probes.was_untried());
+  const bool has_results = open.probes.failures() > 0 || !open.probes.was_untried();
+  return time_.running() < open.asked_until || (open.has_signal() && has_results);
 }
 
 Monotonic Suspects::last_return_of_peer() const {
@@ -255,7 +264,7 @@ void Suspects::receive(const model::Origin& peer, const peer::PortReports& messa
       if (applies(Rule::refused_twice)) note_open(*slot, /*is_own_probe=*/false);
     } else if (report.state == PortState::alive) {
       if (peer == slot->entry->record.home.node) leases_.trust_home(*slot);
-      end(*slot, std::nullopt);
+      note_response(*slot, /*tells_peers=*/false);
     } else if (report.state != PortState::reached && (report.asks || has(*slot))) {
       receive_failure(peer, *slot, report);
     }
@@ -296,7 +305,8 @@ bool Suspects::decides_crash(const Slot& slot, const Case& open) const {
   if (slot.port.was_reached_since_registration() || !applies(Rule::refusal_after_success)) return true;
   // A client behind a balancer may only have lost that, and a firewall may always have refused this node.
   const bool hears_of_returns = !leases_.absence().is_isolated();
-  return open.is_departure && (slot.port.was_reached() || (slot.port.is_at_own_address() && hears_of_returns));
+  return open.close == Close::departure &&
+         (slot.port.was_reached() || (slot.port.is_at_own_address() && hears_of_returns));
 }
 
 /// A peer that runs but has no link to this node cannot be asked, and may reach the instance.
@@ -317,8 +327,11 @@ ProbeStatus Suspects::status(const Slot& slot) const {
   const Case* known = find(slot);
   if (known == nullptr) return {};
   const Suspect& probes = known->probes;
-  ProbeStatus out{.is_failing = probes.failures() > 0 || known->is_hidden, .first_failure = probes.first_failure()};
+  ProbeStatus out{.is_failing = probes.failures() > 0 || known->is_hidden,
+                  .is_unchecked = known->is_unchecked,
+                  .first_failure = probes.first_failure()};
   out.is_refused = probes.was_refused() && decides_crash(slot, *known);
+  out.is_only_refused = out.is_refused && known->close == Close::unseen;
   if (slot.findings.was_found_dead_ || !finds_dead_hosts()) return out;
   if (known->is_hidden || probes.is_hidden_at_peer())
     out.needs_sample_since = never;
@@ -331,7 +344,7 @@ Monotonic Suspects::silence_of_unchecked(const Slot& slot) const {
   const Case* known = find(slot);
   if (known == nullptr || !known->is_unchecked || !finds_dead_hosts() || known->probes.failures() == 0) return {};
   const bool is_confirmed = slot.findings.was_found_dead_ || do_all_peers_confirm(*known);
-  return is_confirmed ? time_.running() - known->probes.first_failure() : 0s;
+  return is_confirmed && known->probes.has_silence_signal() ? time_.running() - known->probes.silent_since() : 0s;
 }
 
 Finding Suspects::finding(const Slot& slot, const Surroundings& around, Monotonic began) {
@@ -376,7 +389,7 @@ void Suspects::note_death(Slot& slot) {
   if (!has_overdue_lease(slot) && !is_unchecked(slot.entry->record)) return;
   if (is_unreachable(slot.entry->record)) return;
   Case& known = open(slot);
-  if (known.is_unchecked) start_silence(slot, known, time_.running());
+  if (known.is_unchecked) start_silence(slot, known, time_.running() - 24h);  // after a start, the time is unknown
   slot.findings.was_found_dead_ = true;
 }
 

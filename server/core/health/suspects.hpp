@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -17,10 +16,19 @@ namespace muster::core {
 /// What the census must know of the probes of an instance.
 struct ProbeStatus {
   bool is_failing = false;
-  bool is_refused = false;  ///< and this node would record the crash
+  bool is_unchecked = false;
+  bool is_refused = false;       ///< and this node would record the crash
+  bool is_only_refused = false;  ///< nothing else speaks for that crash, since no node saw the connection close
   /// Set if a verdict on silence needs a sample of the service. That should have begun at this time or later.
   std::optional<Monotonic> needs_sample_since = {};
   Monotonic first_failure = never;
+};
+
+/// How the connection of an instance has ended.
+enum class Close : std::uint8_t {
+  by_client,
+  departure,  ///< of a client that keeps it; refusals then count even if the port has never accepted
+  unseen,     ///< with this node's earlier boot
 };
 
 /// The instances whose port this node probes because they may be dead. As in SWIM, an instance is alive, a *suspect* or
@@ -34,9 +42,10 @@ struct ProbeStatus {
 /// A peer that has never reached the port relies on one that has. Each node then judges for itself:
 ///
 /// * Only the home node finds a crash, and one peer must confirm it, unless there are none.
-/// * Any node finds a dead host, but every peer that runs must confirm it. One that is overloaded or has no link does
-///   not. A node that has lost most of its peers finds none, unless it has only one, or they have closed their links.
-///   Its peers follow after one failed probe of their own.
+/// * Any node finds a dead host, but every peer that runs must confirm it. So one that is overloaded or only relayed
+///   blocks the finding, while an unreachable one is not asked. A node that has lost most of its peers finds none,
+///   unless it has only one, or they have closed their links. The peers follow after one failed probe of their own.
+///   A lease or TTL above 90 s gets proportionally more patience.
 /// * The port of an overdue lease is closed after two failures in a row, and open after one success at any node.
 ///
 /// **A response at any node ends the suspicion at all:** an open port, a heartbeat, a registration, a passing check, or
@@ -50,16 +59,14 @@ class Suspects : NodePart {
 
   // --- signals and responses. All instances must be live.
 
-  /// Its connection has closed, or may have at this time. With `is_departure`, refusals count even if the port has
-  /// never accepted.
-  void signal_close(Slot& slot, Monotonic at, bool is_departure = false);
+  void signal_close(Slot& slot, Close how);
   /// Call it 15 s after a departure if the client has not returned.
   void signal_no_return(Slot& slot);
   void signal_silence(Slot& slot, Monotonic since);
   /// Call it at each review of an overdue lease. With `at_once`, its port is probed before its turn.
   void signal_overdue(Slot& slot, bool at_once = false);
   /// The instance has shown that it runs, other than by a probe or a heartbeat.
-  void note_response(Slot& slot) { end(slot, peer::PortState::alive); }
+  void note_response(Slot& slot, bool tells_peers = true);
   void note(const ProbeOutcome& outcome);
   void receive(const model::Origin& peer, const peer::PortReports& message);
   /// Call it when the instance ends, or gets another port.
@@ -99,7 +106,8 @@ class Suspects : NodePart {
     peer::PortReport reported = {};   ///< the last one, without its time
     bool is_unchecked = false;
     bool is_vouched_for = false;  ///< failures count although this node has never reached the port
-    bool is_departure = false, has_not_returned = false;
+    Close close = Close::by_client;
+    bool has_not_returned = false;
     bool is_hidden = false;  ///< for its silence
     bool is_hidden_for_lateness = false;
 

@@ -19,8 +19,7 @@ bool Sweeps::is_lost(std::uint64_t node) const {
 
 void Sweeps::pass_time(bool is_ready) {
   std::erase_if(of_peers_, [this](const auto& item) { return !is_lost(item.first); });
-  if (is_ready && own_.next_leaf < ContentTree::leaves && applies(Guess::sweep_at_start))
-    advance(settings_.origin.node, own_);
+  if (is_ready && !has_swept_own() && applies(Guess::sweep_at_start)) advance(settings_.origin.node, own_);
   for (const auto& [node, member] : membership_.members()) {
     if (!is_lost(node) || !applies(Guess::silent_peer)) continue;
     Sweep& sweep = of_peers_.try_emplace(node, Sweep{time_.running()}).first->second;
@@ -39,10 +38,10 @@ void Sweeps::advance(std::uint64_t node, Sweep& sweep) {
     for (Slot* slot : catalog_.tree().leaf(sweep.next_leaf)) {
       ++visits;
       const model::Origin& home = slot->entry->record.home.node;
-      if (!slot->port.was_reached() || home == settings_.origin) continue;
-      if (home.node != node && !is_checked(slot->entry->record)) continue;
+      const bool is_of_node = home.node == node && home != settings_.origin;
+      if (!slot->port.was_reached() || !(is_of_node || is_checked(slot->entry->record))) continue;
       ++signals;
-      if (node == settings_.origin.node) suspects_.signal_close(*slot, now - std::chrono::minutes(1));
+      if (node == settings_.origin.node) suspects_.signal_close(*slot, Close::unseen);
       suspects_.signal_silence(*slot, is_at_once ? now - silence_at_signal : now);
     }
   }

@@ -24,6 +24,7 @@ class Sweeps : NodePart {
 
   /// `is_ready` is false while the node may lack its peers' writes.
   void pass_time(bool is_ready);
+  bool has_swept_own() const { return own_.next_leaf == ContentTree::leaves; }
 
  private:
   struct Sweep {

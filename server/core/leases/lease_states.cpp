@@ -46,7 +46,7 @@ void LeaseStates::receive(const model::Origin& peer, const peer::LeaseStates& me
   const auto put = [&](Slot* slot, LeaseState state) {
     if (!slot || !slot->live || slot->entry->record.home.node != peer || is_checked(slot->entry->record)) return;
     set_of_other_home(*slot, state);
-    if (slot->scopes.home_silent) SelfPreservation::end_excuse(*slot);
+    if (slot->scopes.home_silent) self_preservation_.end_excuse(*slot);
   };
   for (const auto& [key, state] : message.lease_states) {
     if (state == LeaseState::ok)

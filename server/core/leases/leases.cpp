@@ -59,8 +59,9 @@ bool Leases::may_renew_elsewhere(const Slot& slot) const {
          (choice == NodeChoice::any && (!is_home(slot) || has_used_other_nodes(slot))) || !membership_.all_have_ended();
 }
 
-void Leases::renew(Slot& slot) {
+void Leases::renew(Slot& slot, bool is_heartbeat) {
   if (is_checked(slot.entry->record)) return;
+  slot.lease.renewed_once_ = is_heartbeat;
   slot.lease.renewed_here_ = time_.monotonic();
   slot.lease.forwarded_by_ = 0;
   if (!is_home(slot)) {
@@ -262,7 +263,7 @@ void Leases::review_overdue(std::vector<SelfPreservation::Eviction>& expired) {
   next_review_ = time_.running() + std::max(lease_review_period, lease_review_period_per_lease * std::ssize(overdue));
   for (Slot* slot : overdue) {
     if (is_checked(slot->entry->record)) continue;
-    if (slot->scopes.home_silent && !is_home(*slot) && !is_home_silent(*slot)) SelfPreservation::end_excuse(*slot);
+    if (slot->scopes.home_silent && !is_home(*slot) && !is_home_silent(*slot)) self_preservation_.end_excuse(*slot);
     if (!is_home(*slot) && membership_.confirmed(slot->entry->record.home.node) > slot->lease.renewed_) {
       self_preservation_.stop_preserving(*slot);
       if (has_expired_at_other_home(*slot)) expired.push_back({slot, Cause::expired, {}});
@@ -314,8 +315,7 @@ void Leases::receive(const model::Origin& peer, const Renewals& message) {
     const Monotonic at = time_.running() - age;
     if (at <= slot->lease.renewed_ || is_older_than_crash(*slot, age)) continue;
     const unsigned forwards = slot->lease.forwarded_by_ == peer.node ? slot->lease.forwards_ + 1U : 1U;
-    slot->lease.renewed_once_ = true;
-    renew(*slot);
+    renew(*slot, /*is_heartbeat=*/true);
     slot->lease.renewed_ = at;
     slot->lease.renewed_here_ = time_.monotonic() - age;
     slot->lease.forwarded_by_ = peer.node;

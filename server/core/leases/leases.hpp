@@ -2,7 +2,6 @@
 
 #include <map>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -44,14 +43,12 @@ class Leases {
   Leases(const Settings& settings, const RunningTime& time, TimerWheel& wheel, const Membership& membership,
          Outbox& outbox, Records& records);
 
-  /// Call it when the client has renewed the lease at this node.
-  void renew(Slot& slot);
-  /// Call it before renew(), with whether a heartbeat renews the lease, or a registration.
-  static void set_renewed_by_heartbeat(Slot& slot, bool is_heartbeat) { slot.lease.renewed_once_ = is_heartbeat; }
+  /// Call it when the client has renewed the lease at this node, by a heartbeat or by a registration.
+  void renew(Slot& slot, bool is_heartbeat);
   /// Call it at the start for a lease of this node, with the time for which the node was down.
   void restore(Slot& slot, Monotonic away) const { slot.lease.renewed_here_ = time_.monotonic() - away; }
   /// Call it when a checked instance has passed its check, or has reported.
-  static void note_sign_of_life(Slot& slot, WallMs at_ms) { slot.lease.renewed_ms_ = at_ms; }
+  void note_pass(Slot& slot) const { slot.lease.renewed_ms_ = time_.wall_ms(); }
   /// Makes the lease late before its time, because nobody renews it now. Precondition: this node is the home.
   void make_late(Slot& slot);
   /// Makes a lease late because the instance is known to have failed. That matters after a start, which gives each

@@ -6,10 +6,8 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
-#include <tuple>
 #include <vector>
 
 #include <boost/unordered/unordered_flat_map.hpp>
@@ -143,7 +141,7 @@ class SelfPreservation {
   /// preservation. `home_silent`: the lease is late only because its home node is silent.
   void set_failing(Slot& slot, bool failing, bool home_silent = false);
   /// Call it when the silence of its home node no longer explains why a lease fails.
-  static void end_excuse(Slot& slot);
+  void end_excuse(Slot& slot);
 
   /// Call it when a lease expires. True: the lease is preserved. False: evict it.
   bool preserve(Slot& slot, Monotonic now, WallMs wall_ms);

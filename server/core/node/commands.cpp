@@ -261,7 +261,6 @@ Result Commands::renew(const Renew& command) {
   // The client may have moved. If its next registration is refused, it must not keep its old address alive.
   if (dirty_ms && *dirty_ms > slot->claims.dirty_ms() && budget_.is_full()) return Result::client_is_newer;
   ++counts_.renewals;
-  Leases::set_renewed_by_heartbeat(*slot, true);
   if (is_gateway(caller_) || slot->via_gateway) registrations_.note_gateway(*slot, caller_);
   if (slot->may_share_port && is_checked(slot->entry->record) && !is_gateway(caller_)) successors_.heard_from(*slot);
   detector_.renew(*slot, caller_, /*is_registration=*/false);

@@ -108,7 +108,6 @@ Outcome Registrations::execute(const Register& command, const Caller* caller) {
     if (is_restart) repeat_lease(command, slot);
     if (is_gateway(caller) || slot.via_gateway) note_gateway(slot, caller);
     slot.other_hosts.set_listed_caller(sender);
-    Leases::set_renewed_by_heartbeat(slot, false);
     detector_.renew(slot, caller, /*is_registration=*/true);
     out = answer(Result::unchanged, slot);
   } else {
@@ -272,7 +271,7 @@ void Registrations::renew_old_registration(const Register& command, Slot& slot) 
     record.registration->version = records_.next_version(record);
     records_.modify(slot, std::move(record), Cause::changed);
   }
-  leases_.renew(slot);
+  leases_.renew(slot, /*is_heartbeat=*/false);
 }
 
 bool Registrations::only_renews(const Register& command, const Slot& slot, const model::LeaseTerms& terms) const {
@@ -391,7 +390,6 @@ Outcome Registrations::accept(const Register& command, Slot& slot, const model::
   records_.commit(slot, std::move(record), times, was_live ? Cause::changed : Cause::registered, Action::added);
   lifecycle_.follow_write(slot, was_live ? &replaced->record : nullptr);
   overrides_.update(slot);
-  Leases::set_renewed_by_heartbeat(slot, false);
   detector_.renew(slot, caller, /*is_registration=*/true);
   return answer(was_live ? Result::ok : Result::created, slot);
 }

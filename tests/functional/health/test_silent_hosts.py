@@ -22,10 +22,16 @@ from musterd import eventually
 SOON_S = 30  # tolerance for a busy machine; a heartbeat is late only after 45 s
 LEASE = {"lease": {"interval_s": 30, "duration_s": 90}}
 CHECK = {"check": {"kind": "tcp", "interval_s": 4, "timeout_s": 4}}
+NO_CHECK = {"check": {"kind": "none"}}
 
 
 def change_rules(*words):
     subprocess.run(["ip", "rule", *words], check=True)
+
+
+def icmp_errors_received():
+    names, values = (line.split() for line in Path("/proc/net/snmp").read_text().splitlines() if line.startswith("Icmp:"))
+    return int(values[names.index("InDestUnreachs")])
 
 
 @contextlib.contextmanager
@@ -58,7 +64,7 @@ class SilentHosts(muster_command.CommandTest):
         response = connection.getresponse()
         self.assertEqual(response.status, 201, response.read())
         server.settimeout(SOON_S)
-        for _ in self.cluster:
+        for _ in self.cluster if proof is not NO_CHECK else ():
             self.enterContext(server.accept()[0])
         return connection
 
@@ -111,6 +117,20 @@ class SilentHosts(muster_command.CommandTest):
                 "its host does not respond", self.cluster[2].get("/v1/events?after=0&service=orders").text))
             self.expect("127.0.0.5", "UP", "check_passed")
         self.expect("127.0.0.4", "UP", "check_passed")
+
+    def test_an_instance_without_a_check_is_down_while_its_host_answers_no_pings(self):
+        with socket.socket(type=socket.SOCK_DGRAM) as pinged:
+            pinged.bind(("127.0.0.8", 8301))
+            pinged.settimeout(SOON_S)
+            for address in ("127.0.0.8", "127.0.0.9", "127.0.0.10"):
+                self.register(address, NO_CHECK).close()
+            self.assertEqual(pinged.recv(1), b"")
+        errors = icmp_errors_received()
+        eventually(SOON_S, lambda: self.assertGreaterEqual(icmp_errors_received(), errors + 6))  # two for each host
+        with unplugged("127.0.0.8"):
+            self.expect("127.0.0.8", "DOWN", "host_silent")
+            self.expect("127.0.0.9", "UP", "not_checked")
+        self.expect("127.0.0.8", "UP", "not_checked")
 
 
 class Namespace(unittest.TestCase):

@@ -183,6 +183,22 @@ TEST_CASE("within 2 s of its start, a node that was killed is right about what h
   for (const char* id : {"1", "2"}) CHECK(all.all_show(id, Status::down));
 }
 
+TEST_CASE("the restart of a node hides nothing of a service that a firewall rejects") {
+  ClusterOptions options;
+  options.snapshot_period = 2s;
+  Programs all(8, options);
+  for (std::size_t i = 0; i < all.programs.size(); ++i) {
+    all.programs[i]->move(i % 3);
+    all.programs[i]->start();
+  }
+  all.cluster.run_for(9s);
+  for (const auto& program : all.programs) program->rejected = everybody;
+  all.cluster.machine(0).kill();
+  all.cluster.machine(0).start();
+  all.cluster.run_for(20s);
+  CHECK(all.accusations() == 0);
+}
+
 TEST_CASE("more new programs than the limit for probes wait for the second node, and all their crashes are found") {
   ClusterOptions options;
   options.settings.crash_detection.probes_per_second = 6;

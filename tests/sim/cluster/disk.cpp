@@ -121,7 +121,9 @@ bool Disk::has_stored(const core::Key& key, const core::Version& version) const 
 
 void Disk::prepare(core::Settings& settings, Time now, core::WallMs wall_ms) const {
   settings.away = std::chrono::duration_cast<std::chrono::milliseconds>(now - ran_);
-  settings.served_before = served_;
+  settings.served_before = served_ && std::ranges::none_of(generations_, [](const Generation& each) {
+                             return std::holds_alternative<peer::VersionVector>(peer::decode_vector(each.floors));
+                           });
   settings.clock_mark = wall_ms < ran_ms_ ? clock_mark_ : 0;
 }
 

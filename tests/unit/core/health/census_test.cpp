@@ -29,6 +29,16 @@ TEST_CASE("census: a firewall that rejects a whole service hides nothing, also i
   CHECK(node.down() == 0);
 }
 
+TEST_CASE("census: instances whose port was never reached do not make a service large") {
+  Detecting node;
+  for (std::uint64_t number = 2; number <= 11; ++number)
+    node.network[Detecting::address_of(number)] = ProbeResult::unknown;
+  node.add_fleet(11);
+  node.kill(1);
+  node.run(1s);
+  CHECK(node.down() == 1);
+}
+
 TEST_CASE("census: refusals wait if most of the registry refuses, in three services or more") {
   const auto [services, hidden] = GENERATE(table<std::uint64_t, std::size_t>({{2, 8}, {3, 0}}));
   Detecting node;

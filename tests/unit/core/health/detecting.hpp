@@ -75,7 +75,7 @@ struct Detecting {
   void add_fleet(std::uint64_t count, const std::string& service = "orders", std::uint64_t first = 1) {
     for (std::uint64_t number = first; number < first + count; ++number)
       add(std::to_string(number), {.address = address_of(number), .connection = number}, address_of(number), service);
-    run(1s);
+    run(2s);  // longer than the silence that a signal stands for
   }
   static std::string address_of(std::uint64_t number) { return "10.0.1." + std::to_string(number); }
   void kill(std::uint64_t number) {

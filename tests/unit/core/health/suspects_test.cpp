@@ -31,6 +31,7 @@ TEST_CASE("suspects: a node asks its peers at the first refusal, and records the
   CHECK(node.reports.back().second.asks);
   CHECK(node.down() == 0);
   node.hear(peer::PortState::refused);
+  node.run(100ms);
   CHECK(node.evidence("1") == Evidence::crashed);
 }
 

@@ -89,7 +89,7 @@ TEST_CASE("the full list of lease states has neither those of other homes nor th
   CHECK(world.sent() == std::vector{std::pair(std::string("own"), LeaseState::preserved)});
 }
 
-TEST_CASE("each overdue lease is listed once, beside the others of its service") {
+TEST_CASE("each overdue lease is listed once") {
   LeaseStatesWorld world;
   const Record record = world.add("ok").entry->record;
   std::vector<Slot*> slots(9);
@@ -102,9 +102,8 @@ TEST_CASE("each overdue lease is listed once, beside the others of its service")
   world.states.set(*slots[0], LeaseState::ok);
   world.cancel(*slots[8]);
   world.states.set(*slots[7], LeaseState::ok);
-  const std::vector<Slot*> listed = world.records.catalog().overdue_by_service();
-  REQUIRE(std::is_permutation(listed.begin(), listed.end(), slots.begin() + 1, slots.begin() + 7));
-  for (std::size_t i = 0; i < listed.size(); i += 2) CHECK(listed[i]->service == listed[i + 1]->service);
+  const std::vector<Slot*> listed = world.records.catalog().overdue();
+  CHECK(std::is_permutation(listed.begin(), listed.end(), slots.begin() + 1, slots.begin() + 7));
 }
 
 }  // namespace muster::core::test

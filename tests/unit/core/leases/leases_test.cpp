@@ -59,7 +59,7 @@ TEST_CASE("a lease is late after one and a half intervals, and expires after its
   CHECK(slot.lease_state() == LeaseState::ok);
   CHECK(world.expire(2s).empty());
   CHECK(slot.lease_state() == LeaseState::late);
-  world.leases.renew(slot);
+  world.leases.renew(slot, true);
   CHECK(slot.lease_state() == LeaseState::ok);
   CHECK(world.expire(89s).empty());
   CHECK(world.expire(2s) == std::vector<Slot*>{&slot});
@@ -90,12 +90,12 @@ TEST_CASE("a renewal is forwarded to the home node, or moves the lease if the ho
   world.membership.up(there, true, world.time.running());
   Slot& slot = world.live("a", there);
   world.beacon(1);
-  world.leases.renew(slot);
+  world.leases.renew(slot, true);
   CHECK(world.forwarded() == std::vector<std::string>{"a"});
   CHECK(world.forwarded().empty());
   CHECK_FALSE(world.leases.is_home(slot));
   world.pass(3s);
-  world.leases.renew(slot);
+  world.leases.renew(slot, true);
   CHECK(world.forwarded().empty());
   CHECK(world.leases.is_home(slot));
 }
@@ -112,7 +112,7 @@ TEST_CASE("ten renewals in a row through the same node move the lease there") {
   };
   renew_there(9);
   world.pass(1s);
-  world.leases.renew(slot);  // the client still renews here, too
+  world.leases.renew(slot, true);  // the client still renews here, too
   renew_there(9);
   CHECK(world.leases.is_home(slot));
   renew_there(1);
@@ -172,7 +172,7 @@ TEST_CASE("an instance that registers again at another node no longer counts for
   const Record before = slot.entry->record;
   world.add("a");
   world.leases.update_scopes(slot, &before);
-  world.leases.renew(slot);
+  world.leases.renew(slot, true);
   CHECK_FALSE(slot.scopes.home);
 }
 
@@ -208,13 +208,18 @@ struct CopiesWorld : LeasesWorld {
                                             time.running());
     pass(3s);
   }
-  bool would_preserve(const Slot* slot) { return leases.self_preservation().would_preserve(*slot); }
+  bool would_preserve(Slot* slot) {
+    leases.self_preservation().set_failing(*slot, true, /*home_silent=*/true);
+    const bool is_preserved = leases.self_preservation().preserve(*slot, time.running(), time.wall_ms());
+    leases.self_preservation().stop_preserving(*slot);
+    return is_preserved;
+  }
 };
 
 TEST_CASE("copies that stay with a silent home node do not preserve its dead instance") {
   CopiesWorld world;
   REQUIRE(world.would_preserve(world.originals[0]));
-  for (std::size_t i = 1; i < 4; ++i) world.leases.renew(*world.originals[i]);
+  for (std::size_t i = 1; i < 4; ++i) world.leases.renew(*world.originals[i], true);
   CHECK_FALSE(world.would_preserve(world.originals[0]));
 }
 
@@ -225,7 +230,7 @@ TEST_CASE("copies that leave a silent home node do not end the protection of the
     if (cancelled)
       world.leases.end(*copy, Cause::cancelled);
     else
-      world.leases.renew(*copy);
+      world.leases.renew(*copy, true);
   }
   CHECK(world.would_preserve(world.originals[0]));
   world.leases.end(*world.originals[3], Cause::cancelled);
