@@ -9,7 +9,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr unsigned failures_to_decide = 3;
-constexpr Monotonic between_refusals = 50ms;
+/// Without a closed connection, a refusal is weaker evidence, and a little more time costs nothing.
+constexpr Monotonic between_refusals_after_close = 50ms, between_refusals = 150ms;
 constexpr Monotonic after_sample = 1s;
 /// A port that fails is probed twice a second for this long beyond its patience, and then once in `follow_up_period`.
 constexpr Monotonic pressing_time = 3s, follow_up_period = 2s;
@@ -80,7 +81,8 @@ std::optional<Urgency> Suspect::due_probe(Monotonic now, std::optional<Monotonic
   const Monotonic waited = now - last_probe_;
   const bool has_closed = closed_at_ != never;
   if (!was_untried_ && (has_closed || has_silence_signal() || lease_period)) {
-    if (is_refusing_ && refusals_ < failures_to_decide && waited >= between_refusals) return Urgency::crash;
+    const Monotonic pause = has_closed ? between_refusals_after_close : between_refusals;
+    if (is_refusing_ && refusals_ < failures_to_decide && waited >= pause) return Urgency::crash;
     // A process that is being killed may accept one more connection, and reset it.
     if (has_closed && failures_ == 1 && !is_refusing_) return Urgency::crash;
   }
