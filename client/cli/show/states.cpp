@@ -59,8 +59,8 @@ StateCounts count_own_states(Session& session, const Document& service) {
 }
 
 bool does_not_respond(const Document& instance) {
-  return instance["status"].is("UP") && instance["lease"]["state"].is("late") && instance["check"] &&
-         !instance["check"]["kind"].is("ttl");
+  if (!instance["status"].is("UP") || !instance["check"] || instance["check"]["kind"].is("ttl")) return false;
+  return instance["lease"]["state"].is("late") || instance["lease"]["evidence"].is("service_short");
 }
 
 std::string status_with_state(const Document& instance) {

@@ -32,7 +32,7 @@ StateCounts count_states(Session& session, const Document& counts, const Admin::
 /// The states of the service's own instances. `service` is its row.
 StateCounts count_own_states(Session& session, const Document& service);
 
-/// Whether callers get the instance although its check times out.
+/// Whether callers get the instance although its check times out, or its host is silent.
 bool does_not_respond(const Document& instance);
 
 /// The status, and the state if that says more: `DOWN`, `UP (late)`, `OUT_OF_SERVICE (drained)`.

@@ -129,6 +129,7 @@ void Liveness::review() {
   std::vector<std::vector<Examined>> services = examine_by_service();
   census_.count_registry(services);
   SilentByService silent;
+  unchecked_shown_.clear();
   for (std::vector<Examined>& instances : services) {
     const Census::OfService service = census_.count_service(instances);
     for (Examined& instance : instances) {
@@ -141,6 +142,9 @@ void Liveness::review() {
       apply(instance, verdict_on(instance.seen, around));
       const bool is_silent = slot.lateness.doubt() == Doubt::failing && instance.seen.port == Port::silent;
       if (is_silent && slot.would_be_up() && is_own_beside_reserve(slot)) ++silent[*slot.service->name];
+      if (instance.probes.is_unchecked && slot.evidence == Evidence::check_short && slot.entry->visible == Status::up &&
+          slot.entry->standing.rank == Rank::own)
+        ++unchecked_shown_[*slot.service->name];
     }
   }
   tell_reserves(std::move(silent));
@@ -242,6 +246,8 @@ TroubledServices Liveness::troubled_services() const {
   for (const Slot* slot : catalog_.overdue())
     if (slot->entry->presumed_dead() && slot->entry->standing.rank == Rank::own && observe(*slot).port == Port::silent)
       ++services[*slot->service->name].silent;
+  for (const auto& [name, count] : unchecked_shown_)
+    if (catalog_.find_service(name) != nullptr) services[name].timing_out += count;
   TroubledServices out;
   for (const auto& [name, counts] : services) {
     const std::size_t up = catalog_.find_service(name)->supply.own_up;

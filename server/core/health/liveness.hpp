@@ -71,8 +71,9 @@ class Liveness : NodePart {
   Census& census_;
   Checks& checks_;
   Successors& successors_;
-  SilentByService silent_;    ///< at the last review
-  Monotonic next_review_{0};  ///< awake time
+  SilentByService unchecked_shown_;  ///< on silent hosts, while their service fails open
+  SilentByService silent_;           ///< at the last review
+  Monotonic next_review_{0};         ///< awake time
   std::uint64_t crashes_ = 0;
 };
 

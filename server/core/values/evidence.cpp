@@ -29,16 +29,14 @@ constexpr std::array<EvidenceWords, 19> evidence_words{{
     {"succeeded",
      "it does not renew its lease, and another instance has registered at its address and port since its last "
      "heartbeat"},
-    {"host_silent",
-     "its host does not respond: no node can connect to its port, although they reach others of its service"},
+    {"host_silent", "its host does not respond to any node"},
     {"check_pending", "its check has had no result yet"},
     {"check_passed", "its check has passed, and no failure has been confirmed since"},
     {"check_failed", "its check has failed"},
     {"check_late", "its check gets no response, but not for long enough to hide it"},
     {"check_silent", "its check gets no response"},
     {"service_short",
-     "its check gets no response; but too few other instances are left, so the service fails open: it keeps its status "
-     "for "
+     "it does not respond; but too few other instances are left, so the service fails open: it keeps its status for "
      "self_preservation.preserve_max_infrastructure_s"},
     {"check_passed", "its check passes, but a newer instance at its address and port may be the one that responds"},
     {"succeeded", "a newer instance has taken its address and port, and may be the one that passes its check"},

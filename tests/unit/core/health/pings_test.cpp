@@ -73,6 +73,7 @@ TEST_CASE("pings: a firewall that blocks most of a large service hides nothing, 
   for (std::uint64_t number = 1; number <= blocked; ++number) node.cut_power(number);
   node.run(1min);
   CHECK(std::ranges::count(node.causes, Cause::unreachable) == 0);
+  CHECK(node.node.troubled_services().checks_time_out.size() == 1);
 }
 
 TEST_CASE("pings: instances that have been dead for long do not count against the registry") {
@@ -142,6 +143,7 @@ TEST_CASE("pings: a new firewall rule for pings hides nothing, and causes few co
   node.blocks_pings = true;
   node.run(1h);
   CHECK(std::ranges::count(node.causes, Cause::unreachable) == 0);
+  CHECK(node.node.troubled_services().checks_time_out.size() == 1);
   CHECK(node.connections[Detecting::address_of(1)] <= 10);
 }
 
