@@ -45,10 +45,11 @@ void set_standing(Catalog& catalog, const Slot& slot, Entry& next) {
   if (!service.standings && rank == Rank::own) return;
   if (!service.standings) count_own_instances(catalog, service);
   next.standing = standing_of(slot, next.record, rank);
+  if (rank == Rank::own || next.visible != Status::up) return;
   Standings afterwards = *service.standings;
   if (slot.live) afterwards.remove(*slot.entry);
   afterwards.add(next);
-  if (next.visible != Status::up || !afterwards.is_idle(next)) return;
+  if (!afterwards.is_idle(next)) return;
   next.standing.is_idle = true;
   next.visible = Status::out_of_service;
 }
@@ -64,7 +65,7 @@ std::vector<Slot*> take_unsettled_reserves(Catalog& catalog) {
     const std::optional<std::string> name = catalog.take_changed_standings();
     if (!name) break;
     const Service* const service = catalog.find_service(*name);
-    if (service == nullptr || service->size == 0 || !service->standings) continue;
+    if (service == nullptr || service->size == 0 || !service->standings || !service->standings->take_change()) continue;
     catalog.service_view(*name)->for_each([&](const EntryPtr& entry) {
       if (entry->is_up_or_idle() && entry->standing.is_idle != service->standings->is_idle(*entry))
         out.push_back(catalog.find(*name, entry->id));

@@ -6,12 +6,13 @@
 #include <string_view>
 
 #include "proto/model/ascii.hpp"
+#include "proto/model/reserve_threshold.hpp"
 #include "server/core/values/copies.hpp"
 
 namespace muster::core {
 namespace {
 
-constexpr std::string_view reserve_key = "muster-reserve", threshold_key = "muster-reserve-below";
+constexpr std::string_view reserve_key = "muster-reserve";
 
 /// With its patch. Empty if there is none.
 std::string metadata_value(const Record& record, std::string_view key) {
@@ -28,7 +29,7 @@ bool is_sound_reserve(Standing standing) {
 /// A standby that was registered by hand may be a database, which must not serve beside its primary. And whoever sets a
 /// threshold has said when the reserve is needed.
 bool helps_survivors(const Entry& reserve) {
-  return is_id_of_copy(reserve.id) && metadata_value(reserve.record, threshold_key).empty();
+  return is_id_of_copy(reserve.id) && metadata_value(reserve.record, model::reserve_threshold_key).empty();
 }
 
 }  // namespace
@@ -43,7 +44,7 @@ Rank rank_of(const Record& record) {
 
 std::uint32_t threshold_of(const Entry& entry) {
   if (entry.standing.rank != Rank::reserve) return 1;
-  const std::string text = metadata_value(entry.record, threshold_key);
+  const std::string text = metadata_value(entry.record, model::reserve_threshold_key);
   std::uint32_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   return error == std::errc() && end == text.data() + text.size() ? std::max(number, 1U) : 1;
@@ -67,10 +68,11 @@ bool Standings::add(const Entry& entry) {
   if (is_doubted_reserve_in_use(entry)) ++doubted_reserves_in_use_;
   if (is_sound_reserve(entry.standing) && entry.visible == Status::up) ++sound_reserves_in_use_;
   if (!entry.is_up_or_idle()) return false;
-  highest_threshold_ = std::max(highest_threshold_, threshold_of(entry));
+  count_threshold(entry, /*adds=*/true);
   const bool could_replace = can_replace_silent_majority();
   const std::uint32_t before = count_of(entry.standing)++;
-  return before < (entry.standing.rank == Rank::own ? highest_threshold_ : 1) ||
+  note_inputs();
+  return before < (entry.standing.rank == Rank::own ? highest_threshold() : 1) ||
          could_replace != can_replace_silent_majority();
 }
 
@@ -79,9 +81,10 @@ bool Standings::remove(const Entry& entry) {
   if (is_doubted_reserve_in_use(entry)) --doubted_reserves_in_use_;
   if (is_sound_reserve(entry.standing) && entry.visible == Status::up) --sound_reserves_in_use_;
   if (!entry.is_up_or_idle()) return false;
+  count_threshold(entry, /*adds=*/false);
   const bool could_replace = can_replace_silent_majority();
   const std::uint32_t after = --count_of(entry.standing);
-  return after < (entry.standing.rank == Rank::own ? highest_threshold_ : 1) ||
+  return after < (entry.standing.rank == Rank::own ? highest_threshold() : 1) ||
          could_replace != can_replace_silent_majority();
 }
 
@@ -91,6 +94,51 @@ bool Standings::set_silent(std::size_t count) {
   return could_replace != can_replace_silent_majority();
 }
 
+bool Standings::set_most_have_failed(bool have) {
+  return std::exchange(have_most_failed_, have) != have;
+}
+
+void Standings::count_threshold(const Entry& entry, bool adds) {
+  const std::uint32_t threshold = threshold_of(entry);
+  if (threshold == 1) return;
+  auto place = std::ranges::lower_bound(thresholds_, std::pair(threshold, 0U));
+  if (place == thresholds_.end() || place->first != threshold) place = thresholds_.emplace(place, threshold, 0);
+  if (adds) {
+    ++place->second;
+  } else if (place->second-- <= 1) {
+    thresholds_.erase(place);
+  }
+}
+
+Standings::Inputs Standings::inputs() const {
+  Inputs out{};
+  for (std::size_t rank = 1; rank < ranks; ++rank)
+    for (std::size_t doubt = 0; doubt < doubts; ++doubt)
+      for (const bool is_weightless : {false, true})
+        out[place_of(rank, doubt, is_weightless)] = count_of_fit(rank, doubt, is_weightless);
+  out[out.size() - 2] = can_replace_silent_majority() ? 1 : 0;
+  out[out.size() - 1] = have_most_failed_ ? 1 : 0;
+  return out;
+}
+
+/// Each entry is judged when it is added. An entry that changes is removed first, but nothing is judged in between.
+void Standings::note_inputs() {
+  const Inputs now = inputs();
+  for (std::size_t at = 0; at < now.size(); ++at)
+    seen_[at] = {std::min(seen_[at].least, now[at]), std::max(seen_[at].most, now[at])};
+}
+
+bool Standings::take_change() {
+  note_inputs();
+  const bool has_changed = std::ranges::any_of(seen_, [this](Range range) {
+    if (range.least == 0) return range.most > 0;
+    const auto next = std::ranges::lower_bound(thresholds_, std::pair(range.least + 1, 0U));
+    return next != thresholds_.end() && next->first <= range.most;
+  });
+  std::ranges::transform(inputs(), seen_.begin(), [](std::uint32_t now) { return Range{now, now}; });
+  return has_changed;
+}
+
 bool Standings::can_replace_silent_majority() const {
   return silent_ > count_of_sound(Rank::own) && count_of_sound(Rank::reserve) >= silent_;
 }
@@ -98,15 +146,20 @@ bool Standings::can_replace_silent_majority() const {
 bool Standings::is_idle(const Entry& entry) const {
   if (is_sound_reserve(entry.standing) && can_replace_silent_majority()) return false;
   if (is_sound_reserve(entry.standing) && have_most_failed_ && helps_survivors(entry)) return false;
-  return holds_back(entry.standing, highest_threshold_ > 1 ? threshold_of(entry) : 1);
+  return holds_back(entry.standing, thresholds_.empty() ? 1 : threshold_of(entry));
+}
+
+std::uint32_t Standings::count_of_fit(std::size_t rank, std::size_t doubt, bool is_weightless) const {
+  std::uint32_t fit = 0;
+  for (std::size_t better = 0; better < rank; ++better)
+    for (std::size_t less = 0; less <= doubt; ++less)
+      fit += counts_[place_of(better, less, false)] + (is_weightless ? counts_[place_of(better, less, true)] : 0);
+  return fit;
 }
 
 bool Standings::holds_back(Standing reserve, std::uint32_t threshold) const {
-  std::size_t fit = 0;
-  for (std::size_t rank = 0; rank < static_cast<std::size_t>(reserve.rank); ++rank)
-    for (std::size_t doubt = 0; doubt <= static_cast<std::size_t>(reserve.doubt); ++doubt)
-      fit += counts_[place_of(rank, doubt, false)] + (reserve.is_weightless ? counts_[place_of(rank, doubt, true)] : 0);
-  return fit >= threshold;
+  return count_of_fit(static_cast<std::size_t>(reserve.rank), static_cast<std::size_t>(reserve.doubt),
+                      reserve.is_weightless) >= threshold;
 }
 
 }  // namespace muster::core

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <utility>
+#include <vector>
 
 #include "server/core/values/view.hpp"
 
@@ -30,7 +31,10 @@ class Standings {
   /// The number of the service's own instances that do not respond: see PartialOutages.
   bool set_silent(std::size_t count);
   /// Whether most of its own instances have failed: see FailedMajorities.
-  bool set_most_have_failed(bool have) { return std::exchange(have_most_failed_, have) != have; }
+  bool set_most_have_failed(bool have);
+  /// Whether an answer of is_idle() has changed since the last call. Most changes cross no threshold, and the instances
+  /// of the service need not be read for them.
+  bool take_change();
 
   /// Whether an instance that is UP or idle should be idle.
   bool is_idle(const Entry& entry) const;
@@ -48,17 +52,31 @@ class Standings {
  private:
   static constexpr std::size_t ranks = 3, doubts = 3;
 
+  /// The least and the greatest value that a number has had.
+  struct Range {
+    std::uint32_t least = 0, most = 0;
+  };
+  /// All that is_idle() depends on: count_of_fit() by place_of(), and then the two majorities.
+  using Inputs = std::array<std::uint32_t, ranks * doubts * 2 + 2>;
+
   static std::size_t place_of(std::size_t rank, std::size_t doubt, bool is_weightless);
   std::uint32_t& count_of(Standing standing);
   std::uint32_t count_of_sound(Rank rank) const;
+  std::uint32_t count_of_fit(std::size_t rank, std::size_t doubt, bool is_weightless) const;
   bool can_replace_silent_majority() const;
+  std::uint32_t highest_threshold() const { return thresholds_.empty() ? 1 : thresholds_.back().first; }
+  void count_threshold(const Entry& entry, bool adds);
+  Inputs inputs() const;
+  void note_inputs();
 
   std::array<std::uint32_t, ranks * doubts * 2> counts_{};
   std::uint32_t reserves_ = 0;
   std::uint32_t doubted_reserves_in_use_ = 0, sound_reserves_in_use_ = 0;
   std::uint32_t silent_ = 0;
   bool have_most_failed_ = false;
-  std::uint32_t highest_threshold_ = 1;  ///< that any reserve has had
+  /// Those above 1 in ascending order, each with the number of reserves that are UP or idle and have it.
+  std::vector<std::pair<std::uint32_t, std::uint32_t>> thresholds_;
+  std::array<Range, std::tuple_size_v<Inputs>> seen_{};  ///< since take_change()
 };
 
 }  // namespace muster::core
