@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <cstring>
 
+#include "proto/model/reserve_threshold.hpp"
+
 namespace muster::model {
 namespace {
 
@@ -208,6 +210,8 @@ std::optional<FieldError> check_instance(const Instance& instance, const Instanc
 
   std::size_t bytes = 0;
   if (auto error = check_map("data_center.metadata", instance.data_center_metadata, limits, bytes)) return error;
+  for (const auto& [key, value] : instance.metadata)
+    if (auto error = check_reserve_threshold(key, value)) return error;
   return check_map("metadata", instance.metadata, limits, bytes);
 }
 

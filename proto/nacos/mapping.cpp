@@ -7,6 +7,7 @@
 
 #include "proto/model/ascii.hpp"
 #include "proto/model/endpoint.hpp"
+#include "proto/model/reserve_threshold.hpp"
 #include "proto/model/service_name.hpp"
 #include "proto/model/sorting.hpp"
 #include "proto/nacos/read.hpp"
@@ -255,6 +256,7 @@ OrFailure<MetadataChanges> to_changes(model::Metadata metadata, const HostOut& s
   MetadataChanges out;
   for (const auto& [key, value] : metadata) {
     if (const auto error = model::check_metadata_entry(key, value, limits)) return invalid_instance(*error);
+    if (const auto error = model::check_reserve_threshold(key, value)) return invalid_instance(*error);
     const auto entry = find_entry(shown.metadata, key);
     const bool repeats = entry != shown.metadata.end() && entry->second == value;
     if (!repeats || (key != weight_key && key != "zone")) out.emplace(key, value);

@@ -5,6 +5,7 @@
 
 #include "proto/model/owner_name.hpp"
 #include "proto/model/record.hpp"
+#include "proto/model/reserve_threshold.hpp"
 #include "proto/v1/parse.hpp"
 #include "proto/v1/read_parts.hpp"
 
@@ -132,8 +133,9 @@ Read<MetadataPatch> read_metadata_patch(std::string_view body, const model::Inst
     if (!inserted) faults.add(field, "is given twice; give it once");
     if (!value.is_null()) read_metadata_value(value, field, place->second.emplace(), faults);
     if (!faults.none()) return faults.take();
-    if (auto error = model::check_metadata_entry(key, place->second ? *place->second : std::string_view{}, limits))
-      return *error;
+    const std::string_view text = place->second ? *place->second : std::string_view{};
+    if (auto error = model::check_metadata_entry(key, text, limits)) return *error;
+    if (auto error = model::check_reserve_threshold(key, text)) return *error;
   }
   return patch;
 }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "proto/model/number.hpp"
+#include "proto/model/reserve_threshold.hpp"
 #include "proto/model/status.hpp"
 #include "server/api/common/check_refusal.hpp"
 #include "server/api/common/client_kind.hpp"
@@ -165,8 +166,9 @@ void Writes::patch_metadata(Exchange& exchange) {
   core::PatchMetadata command;
   command.key = std::move(exchange.key);
   for (const auto& [name, value] : exchange.target.query) {
-    if (const auto error = model::check_metadata_entry(name, value, settings_.instance))
-      return respond_error(exchange, 400, error->field + " " + error->message);
+    auto error = model::check_metadata_entry(name, value, settings_.instance);
+    if (!error) error = model::check_reserve_threshold(name, value);
+    if (error) return respond_error(exchange, 400, error->field + " " + error->message);
     command.changes.try_emplace(name, value);  // the first value wins
   }
   run(exchange, std::move(command));

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Goal: the callers of every API get a reserve only while its service, or their tag, has no other instance.
 Method: registers instances with the metadata `muster-reserve`, and reads them through each API, DNS and the CLI."""
+import os
+import random
 import sys
 from pathlib import Path
 from urllib.parse import quote
@@ -43,6 +45,36 @@ class Reserves(CommandTest):
             self.all_call(api, ABROAD)
             self.node.delete(self.apis.path(api, OWN) + "/drain")
             self.all_call(api, OWN)
+
+    def test_a_bad_threshold_is_refused(self):
+        path = self.register("db", ABROAD, {**RESERVE, "muster-reserve-below": "999999"})
+        for value in ("0", "-1", "1.5", "two", " 2", "50%", "1000000"):
+            metadata = {"muster-reserve-below": value}
+            for reply in (self.node.put(path, {"metadata": metadata}), self.node.patch(path + "/metadata", metadata),
+                          self.node.put(f"/eureka/apps/DB/{ABROAD}/metadata?muster-reserve-below={quote(value)}")):
+                self.assertEqual(reply.status, 400, value)
+                self.assertRegex(reply.text, "muster-reserve-below.*must be a whole number from 1 to 999999")
+        self.assertLess(self.node.patch(path + "/metadata", {"muster-reserve-below": None}).status, 300)
+
+    def test_each_reserve_follows_its_own_threshold_through_random_changes(self):
+        chance = random.Random(int(os.environ.get("SEED", "1")))
+        works, thresholds = {}, {}
+        for _ in range(400):
+            name = f"127.1.1.{chance.randrange(1, 13)}"
+            is_reserve = chance.random() < 0.3
+            works.pop(name, None)
+            thresholds.pop(name, None)
+            if chance.random() < 0.1:
+                self.node.delete(f"/v1/services/db/instances/{name}")
+            elif is_reserve:
+                thresholds[name] = chance.randrange(1, 9)
+                self.register("db", name, {**RESERVE, "muster-reserve-below": str(thresholds[name])})
+            else:
+                works[name] = chance.random() < 0.7
+                self.register("db", name, {}, status="UP" if works[name] else "DOWN")
+            listed = self.node.get("/v1/instances?service=db&reserve=true&status=UP").json()["instances"]
+            self.assertCountEqual([one["id"] for one in listed],
+                                  [name for name, below in thresholds.items() if sum(works.values()) < below])
 
     def test_a_tag_is_compared_with_the_instances_that_have_it(self):
         def tagged(tag, *hosts):
