@@ -31,20 +31,11 @@ add_executable(muster_cli
   help/completion.cpp
   help/help.cpp
   help/manual_page.cpp
-  history/decisions.cpp
-  history/deployments.cpp
-  history/downtime.cpp
-  history/episodes.cpp
   history/event_pages.cpp
-  history/failures.cpp
   history/gaps.cpp
   history/history.cpp
-  history/node_episodes.cpp
-  history/outages.cpp
-  history/packed_events.cpp
   history/period.cpp
-  history/reading.cpp
-  history/summary.cpp
+  history/teller.cpp
   hosts.cpp
   main.cpp
   output.cpp

@@ -65,11 +65,6 @@ std::string name_of(const Document& instance) {
   return shown_service(instance["service"].text()) + " " + instance["id"].text();
 }
 
-std::string instance_label(const std::string& service, const std::string& id) {
-  const bool names_service = id.starts_with(service) && id.find_first_of("-_.:", service.size()) == service.size();
-  return names_service ? id : service + " " + id;
-}
-
 std::string endpoint_of(const Document& instance) {
   std::string address = instance["address"].text(instance["host_name"].text("-"));
   const std::string port = instance["port"].text(instance["secure_port"].text());
@@ -167,7 +162,8 @@ std::string event_words(const Document& event) {
   if (cause.is("cancelled")) return "deregistered";
   if (cause.is("check_failing")) return "check times out";
   if (cause.is("check_passing")) return "check passes again";
-  if (cause.is("undrained")) return "drain ended";
+  if (cause.is("drained") && event["new_status"].is("UP")) return "put in service";
+  if (cause.is("undrained")) return event["old_status"].is("UP") ? "override ended" : "drain ended";
   if (cause.is("outage_began") && event["began_at"]) return "outage goes on";
   if (cause.is("failover_began")) return "failover";
   if (cause.is("failover_ended") && event["finding"].is("reserve_lost")) return "reserve lost";

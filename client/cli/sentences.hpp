@@ -10,8 +10,6 @@ namespace muster::cli {
 
 /// `orders o1`.
 std::string name_of(const Document& instance);
-/// The same for a sentence. An id that begins with the name of its service stands alone: `payments-1`.
-std::string instance_label(const std::string& service, const std::string& id);
 /// `10.0.0.7:8080`.
 std::string endpoint_of(const Document& instance);
 /// Through which it registered: `Eureka`, `Nacos`, `Consul` or `native`.

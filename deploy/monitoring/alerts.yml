@@ -102,12 +102,22 @@ groups:
           max by (job, namespace, service) (
             (0 * muster_service_only_preserved or ignoring (status) muster_instances{status="UP"})
             and on (job, instance) muster_ready == 1
+            unless on (job, instance, service) muster_service_stopped
           ) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "No instance of {{ $labels.service }} is UP."
           description: "`muster why {{ $labels.service }}` has the cause. If it is gone for good, `muster retire` it."
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-has-a-service-no-instance-up'
+
+      - alert: MusterServiceStopped
+        expr: max by (job, namespace, service) (muster_service_stopped and on (job, instance) muster_ready == 1) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "All instances of {{ $labels.service }} have deregistered."
+          description: "No caller is seen. If {{ $labels.service }} is gone for good, `muster retire` it."
           runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-has-a-service-no-instance-up'
 
       - alert: MusterServiceFailedOver

@@ -49,6 +49,7 @@ target_sources(muster_app PRIVATE
   events/stored_events.cpp
   events/timeline.cpp
   events/told_events.cpp
+  history/history_requests.cpp
   memory/cgroup.cpp
   memory/memory_plan.cpp
   memory/memory_watch.cpp
@@ -97,6 +98,7 @@ target_sources(muster_app PRIVATE
   status/refusal_report.cpp
   status/retire_requests.cpp
   status/snapshot_requests.cpp
+  status/stopped_services.cpp
   status/token_expiry.cpp
   command_line.cpp
   configuration_watch.cpp
@@ -111,7 +113,23 @@ target_sources(muster_app PRIVATE
 add_subdirectory(../parts parts)
 add_subdirectory(../net/checks net_checks)
 set_target_properties(muster_app PROPERTIES MUSTER_SMALL_BATCH_MAX 8)  # its sources take twice as long as others
-muster_batches(muster_app)
+set(history_rules
+  history/decisions.cpp
+  history/deployments.cpp
+  history/downtime.cpp
+  history/episodes.cpp
+  history/failures.cpp
+  history/history_document.cpp
+  history/intervals.cpp
+  history/node_episodes.cpp
+  history/outages.cpp
+  history/packed_events.cpp
+  history/reading.cpp
+  history/summary.cpp
+  history/wording.cpp
+)
+target_sources(muster_app PRIVATE ${history_rules})
+muster_batches(muster_app BATCH ${history_rules})
 target_sources(muster_app PRIVATE $<TARGET_OBJECTS:muster_http>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # The first as for muster_http. In a batch, g++ takes each source for a header, whose classes should not have members

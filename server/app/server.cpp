@@ -125,7 +125,8 @@ Server::Server(CommandLine command_line, config::Loaded configuration, Log& log,
 Server::~Server() {
   net_.set_upgrades(nullptr);
   events_.history().drop_searches();  // they hold requests of the server, which is destroyed first
-  background_.stop();                 // its jobs use the APIs, which are destroyed first
+  history_requests_.stop();
+  background_.stop();  // its jobs use the APIs, which are destroyed first
 }
 
 ExitCode Server::run() {
@@ -267,11 +268,11 @@ void Server::start_reporting() {
   status_.emplace(self, reporters, configuration_, registry_, *cluster_, credentials_, retirements_, events_, parts_,
                   *data_wait_);
   alerts_.emplace(loop_, *status_, load, snapshots, registry_, cluster_->notices(), retirements_, events_, attention_,
-                  log_);
+                  stopped_, log_);
   retire_requests_.emplace(*status_, *alerts_, retirements_, registry_, events_, audit_, log_);
   snapshot_requests_.emplace(*status_, registry_, retirements_, background_, audit_);
   metrics_.emplace(*status_, load, configuration_.settings, registry_, events_, *cluster_, credentials_, retirements_,
-                   alerts_->missing_nodes(), background_);
+                   alerts_->missing_nodes(), stopped_, background_);
 }
 
 /// Connects the core's crash detection with the sockets.
@@ -307,8 +308,9 @@ void Server::watch_overload() {
 }
 
 void Server::watch_memory() {
-  background_.guard_memory([this](std::size_t bytes) { return memory_watch_.has_room(bytes); },
-                           [this] { memory_watch_.job_ended(); });
+  for (Background* worker : {&background_, &history_requests_.worker()})
+    worker->guard_memory([this](std::size_t bytes) { return memory_watch_.has_room(bytes); },
+                         [this] { memory_watch_.job_ended(); });
   const auto count_connections = [this] { return net_.stats().open; };
   memory_watch_.start(count_connections, [this] { apply_memory_plan(); });
   net_.on_accepted([this] { memory_watch_.note_growth(1); });
@@ -449,7 +451,8 @@ api::Apis::Sources Server::api_sources() {
                         },
                     .recovery = recovery_actions(),
                     .flapping_services = [this] { return attention_.flapping_services(); },
-                    .disrupted_services = [this] { return events_.history().outages().services(); }},
+                    .disrupted_services = [this] { return events_.history().outages().services(); },
+                    .history = [this](const auto& query, const auto& done) { history_requests_.ask(query, done); }},
       .operations = {.ready = [this] { return status_->ready(); },
                      .readyz_refusal = [this] { return status_->readyz_refusal(); },
                      .metrics = [this](const auto& done) { metrics_->send(done); }}};

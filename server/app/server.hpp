@@ -19,6 +19,7 @@
 #include "server/app/configuration_watch.hpp"
 #include "server/app/events/audit_access.hpp"
 #include "server/app/events/event_log.hpp"
+#include "server/app/history/history_requests.hpp"
 #include "server/app/memory/memory_watch.hpp"
 #include "server/app/process/background.hpp"
 #include "server/app/process/host_addresses.hpp"
@@ -127,6 +128,7 @@ class Server {
   Attention attention_{registry_, events_.history()};
   net::Prober prober_;
   Background background_;
+  HistoryRequests history_requests_{loop_, log_, events_.history(), registry_};
   const std::unique_ptr<api::TakenNames> taken_names_ = index_taken_names();
   api::Access access_;
   api::Apis apis_;
@@ -144,6 +146,7 @@ class Server {
   CheckedInstances checked_{loop_, log_, registry_, store_};
   std::optional<Cluster> cluster_;
   WatcherCensus census_{loop_, census_sources()};
+  StoppedServices stopped_{events_.history().outages(), census_};
   parts::Parts parts_{surroundings()};
   // These need the port and the cluster. They exist before the loop serves the first request.
   std::optional<DamagedData> damaged_data_;

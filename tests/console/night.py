@@ -270,7 +270,7 @@ class Night:
         why = self.muster("why", "payments", "--nodes", url(node))
         assert re.search(f"Instance +payments payments-2\nFlapping +{GOOD} → {BROKEN}", why), why
         why = self.muster("why", "db", "--nodes", url(node))
-        assert re.search("Affects +orders, payments, search\n", why), why
+        assert re.search("Called by +orders, payments, search\n", why), why
         why = self.muster("why", "orders", "--nodes", url(node))
         assert re.search(r"Calls +db \(not responding\), payments \(flapping\), stock \(failed over\)", why), why
         tab.open(f"{url(node)}/ui/")

@@ -493,10 +493,10 @@ class Acting(ConsoleTest):
         shop(self.node)
         register(self.node, "old", "o1")
         done(self.node.delete(path_of("old", "o1")))
-        tab = self.open("", "old has no instance UP")
+        tab = self.open("", "old is stopped", "MusterServiceStopped")
         tab.click("Retire service old")
         tab.click("Retire")
-        tab.sees("Every service is up", absent=["MusterServiceDown"])
+        tab.sees("Every service is up", absent=["MusterService"])
 
     def test_a_preservation_is_explained_and_released(self):
         for number in range(80):  # so that only the service is affected

@@ -71,8 +71,7 @@ def of_one_node():
 
 def of_services():
     with musterd.Daemon() as node:
-        register(node, "payments", "p1")
-        node.delete(path("payments", "p1"))
+        fail_to_run(node, "payments", "p1")
         yield Scene(node, ["MusterServiceDown", "No instance is UP in payments"])
         for number in range(12):
             register(node, "orders", f"o{number}", address=f"10.{number}.0.1", lease={"interval_s": 1, "duration_s": 2})
@@ -83,6 +82,9 @@ def of_services():
         fail_to_run(node, "mail", "m1")
         yield Scene(node, ["MusterServiceFailedOver", "Only the reserve is left in mail",
                            "MusterServiceOnReserve", "The reserve gets calls for search"])
+        register(node, "job", "j1")
+        node.delete(path("job", "j1"))
+        yield Scene(node, ["MusterServiceStopped", "All instances have deregistered in job"])
 
 
 @contextlib.contextmanager

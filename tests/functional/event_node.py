@@ -1,4 +1,4 @@
-"""A stand-in for a node that serves given events at /v1/events, with the paging of a real one."""
+"""A stand-in for a node that serves given events at /v1/events, with the paging of a real one. Its history is empty."""
 import http.server
 import itertools
 import json
@@ -16,6 +16,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         target = urlsplit(self.path)
         if target.path == "/v1/events":
             document = self.server.page(dict(parse_qsl(target.query)))
+        elif target.path == "/v1/history":
+            document = self.server.history(dict(parse_qsl(target.query)))
         else:
             document = {"address": self.server.name, "nodes": self.server.peers, "expected": self.server.expected}
         body = json.dumps(document).encode()
@@ -47,6 +49,11 @@ class EventNode(http.server.ThreadingHTTPServer):
     def __exit__(self, *_):
         self.shutdown()
         self.server_close()
+
+    def history(self, query):
+        gaps = [gap for gap in self.gaps if gap["from"] not in query.get("complete", "")]
+        return {"totals": {}, "summary": [], "episodes": [], "since": self.kept_since, "gaps": gaps,
+                "shortfall": "unreadable" if self.failures else "not_kept", "partial": self.failures > 0}
 
     def matches(self, numbers, query):
         for number in numbers:

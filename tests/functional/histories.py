@@ -1,8 +1,9 @@
-"""Events that would take hours to cause, with the episodes that `muster history` and the console must make of them."""
-import re
+"""Events that would take hours to cause, with the episodes that a node must make of them."""
 from datetime import UTC, datetime, timedelta
 
 START = datetime.now(UTC).replace(microsecond=0) - timedelta(hours=12)
+KILLED = "it ended without a shutdown, at an unknown time; back after at most"
+RESTORED = "it has started from a backup, which undid all later changes"
 REFUSED = "10.0.0.1:80 refuses connections from n1"
 
 
@@ -102,7 +103,7 @@ CASES = {
         ["node restarted n2: 2 times, and this node recorded no shutdown"]),
     "a node that may have returned while this one was away": (
         [node(890, "n2", "left"), node(930, "n1", "started", 900), node(931, "n2", "back")],
-        ["node shut down n2: back after at most 41s", "node lost n1: it ended without a shutdown; back after 30s"]),
+        ["node shut down n2: back after at most 41s", f"node lost n1: {KILLED} 30s"]),
     "a drain of an absent instance": (
         [event(0, None, "drained", None, None, absent_id="a", by="alice", reason="disk")],
         ["drained s: a, by alice: disk"]),
@@ -110,28 +111,37 @@ CASES = {
         [node(50, "n2", "left"), node(55, "n2", "back"), node(110, "n1", "started", 100),
          node(930, "n1", "started", 900), node(1003, "n2", "unreachable", 1000)],
         ["rolling restart 2 nodes: n2, n1 shut down and came back, one after the other",
-         "node lost n1: it ended without a shutdown; back after 30s",
+         f"node lost n1: {KILLED} 30s",
          "node lost n2: it died, hung or was cut off; no return is recorded"]),
     "a stop after a rolling restart is no part of it": (
         [node(10, "n1", "left"), node(15, "n1", "back"), node(50, "n2", "left"), node(55, "n2", "back"),
-         {**node(110, "n1", "started", 100), "reason": "it has started from a backup", "finding": "restored"}],
+         {**node(110, "n1", "started", 100), "reason": RESTORED, "finding": "restored"}],
         ["rolling restart 2 nodes: n1, n2 shut down and came back, one after the other",
-         "node shut down n1: back after 10s", "restore n1: it has started from a backup"]),
+         "node shut down n1: back after 10s", f"restore n1: {RESTORED}"]),
     "nodes that are away together do not roll": (
         [node(0, "n2", "left"), node(1, "n3", "left"), node(9, "n2", "back"), node(9, "n3", "back")],
         ["node shut down n2: back after 9s", "node shut down n3: back after 8s"]),
-    "the finding decides, whatever the reason says": (
-        [event(0, "a", "unreachable", "UP", "DOWN", reason="gone", finding="crashed"),
-         event(9, "a", "changed", "DOWN", "UP", reason="too few", finding="no_response")],
-        ["crashed s: a: gone; no recovery is recorded"]),
+    "a crashed instance that callers get again has not recovered": (
+        [crashes(0, "a"), event(9, "a", "changed", "DOWN", "UP", reason="too few", finding="no_response")],
+        [f"crashed s: a: {REFUSED}; no recovery is recorded"]),
     "a forwarded drain": (
-        [event(0, "a", "drained", "UP", "OUT_OF_SERVICE", by="from java", forwarded=True)],
-        ["drained s: a, from java"]),
+        [event(0, "a", "drained", "UP", "OUT_OF_SERVICE", by="via java")],
+        ["drained s: a, via java"]),
+    "an override of UP is no drain": (
+        [event(0, "a", "drained", "OUT_OF_SERVICE", "UP", by="ops"),
+         event(9, "a", "undrained", "UP", "OUT_OF_SERVICE")],
+        ["put in service s: a, by ops", "override ended s: a"]),
+    "an instance that runs again has not been replaced": (
+        [leaves(0, "b1"), comes(5, "b3"), comes(9, "b1"), comes(2000, "c2"), leaves(2060, "c1"), comes(2061, "c1")],
+        ["deployment s: b1 restarted", "registered s: b3", "registered s: c2", "deployment s: c1 restarted"]),
+    "a dead instance that a snapshot has listed as UP has not recovered": (
+        [crashes(895, "a"), event(1020, "a", "expired", "UP", None)],
+        [f"crashed s: a: {REFUSED}; evicted, and not up since"]),
     "removals with unknown causes are no failures of a host": (
-        [event(0, "a", "unknown", "UP", None), event(1, "b", "moved_away", "UP", None)],
-        ["removed s: a", "moved away s: b"]),
+        [event(0, "a", "unknown", "UP", None), event(1, "b", "unknown", "UP", None)], ["removed s: a, b"]),
 }
 
+END = at(12 * 3600)  # just before the tests began
 AHEAD = 20 * 3600  # eight hours from now
 CRASHED = f"Last cause: {REFUSED}; up again after 5s"
 
@@ -220,7 +230,7 @@ SUMMARIES = {
     "a drain that a deployment has forgotten": (
         [drains(0, "a"), restarts(1, "a", "OUT_OF_SERVICE"), undrains(2, "a"), drains(3, "b"),
          restarts(4, "b", "OUT_OF_SERVICE"), drains(5, "c"), leaves(6, "c", "OUT_OF_SERVICE"), comes(7, "d")], [],
-        ["! drained s: b; no end is recorded", "deployment s: a, b, d replaced a, b, c"]),
+        ["! drained s: b; no end is recorded", "deployment s: a, b restarted; d replaced c"]),
     "a drain that has ended, or will, is no problem": (
         [*(one for name in "st" for one in (drains(0, "a", service=name), undrains(60, "a", service=name))),
          drains(90, "b", until=at(AHEAD), by="bob")], [],
@@ -262,13 +272,9 @@ SUMMARIES = {
     "a count across a gap is only a lower bound": (
         blips(0, 30, 500), [gap(100, 460)],
         [f"! flapping s: a crashed at least 3 times. {CRASHED} (events may be missing)"]),
-    "a clock that was ahead hides nothing": (
-        [node(AHEAD, "n1", "started", 10), *blips(20, 40, 60), comes(AHEAD, "b")], [gap(10, AHEAD, "stopped")],
-        [f"! flapping s: a crashed 3 times. {CRASHED}",
-         "node shut down n1: back at an unknown time, since the clock was ahead", "registered s: b"]),
     "a kill may be minutes later than the node's last record": (
         [node(190, "n1", "started", 10)], [gap(10, 190)],
-        ["! node lost n1: it ended without a shutdown; back after at most 3m"]),
+        [f"! node lost n1: {KILLED} 3m"]),
     "a preservation": (
         [{"at": at(0), "cause": "preservation_began", "kind": "zone", "name": "eu", "reason": "many are late"}], [],
         ["! preservation began zone eu: many are late"]),
@@ -280,10 +286,7 @@ KEPT_IN_CROWD = [line for line in summary_of_night(40) if line.startswith("!") a
 
 
 def lines_of(episodes):
-    """The console writes "5 s", "3 min" and "1,000". What has lasted since START is a little older than 12 hours."""
-    lines = [re.sub(r"\u00a0|(?<=\u00a0m)in|(?<=\d),(?=\d{3})", "", f"{one['kind']} {one['subject']}: {one['text']}")
-             for one in episodes]
-    return [re.sub(r"(?<=\dh) ?\d+m", "", line) for line in lines]
+    return [f"{one['kind']} {one['subject']}: {one['text']}" for one in episodes]
 
 
 def marked_lines_of(summary):

@@ -1,9 +1,10 @@
-"""Outages and failovers of services, with the summaries that `muster history` and the console must make of them."""
+"""Outages and failovers of services, with the summaries that a node must make of them."""
 from histories import REFUSED, at, blips, comes, crashes, event, gap, leaves
 
 Event = dict[str, object]
 NOBODY = "nobody served its callers"
 WEST = "the reserve west served its callers"
+LEFT = "because all its instances were deregistered"
 FAILBACK = "failback s: its own instances have taken over from the reserve west"
 
 
@@ -104,8 +105,26 @@ SUMMARIES = {
          "registered s: a (events may be missing)"]),
     "a service that was taken away on purpose had no outage, also if it reported DOWN first": (
         [event(0, "a", "changed", "UP", "DOWN"), began(0, "reported_down"), leaves(3, "a", "DOWN"),
-         began(0, "deregistered", service="t"), ended(90, 0, "retired"), ended(90, 0, "forgotten", service="t")], [],
-        ["deregistered s: a"]),
+         repeated(3, 0, "deregistered"), began(0, "drained", service="t"), ended(90, 0, "retired"),
+         ended(90, 0, "retired", service="t")], [],
+        [f"stopped s: it was stopped for 1m30s, {LEFT}; no instance returned, and it was retired",
+         "deregistered s: a"]),
+    "a service that has deregistered is stopped, and not out": (
+        [*outage(0, 20, "deregistered"), *outage(60, 100, "deregistered"), began(0, "deregistered", service="t")], [],
+        [f"stopped s: it was stopped 2 times, for 1m in all, {LEFT}",
+         f"stopped t: it has been stopped for 12h, {LEFT}"]),
+    "a stop ends an outage, and a failure ends a stop": (
+        [began(0), repeated(600, 0, "deregistered"), repeated(9000, 0), ended(9030, 0)], [],
+        [(f"! outage s: it was out for 10m, because its instances failed; {NOBODY}; then all its instances were "
+          "deregistered"), f"! outage s: it was out for 30s, because its instances failed; {NOBODY}",
+         f"stopped s: it was stopped for 2h20m, {LEFT}"]),
+    "many stops are one line": (
+        [began(0, "deregistered", service=name) for name in "abcd"], [],
+        ["stopped 4 services: all instances of a, b, c and 1 more were deregistered"]),
+    "a node that has stopped waiting does not say that the outage has ended": (
+        [began(0, "evicted"), ended(600, 0, "forgotten")], [],
+        [(f"! outage s: it was out for at least 10m, because its instances were evicted; {NOBODY}; no instance "
+          "returned while this node waited for one")]),
     "one that had failed had one": (
         [began(0), ended(600, 0, "retired")], [],
         [(f"! outage s: it was out for 10m, because its instances failed; {NOBODY}; no instance returned, and it was "

@@ -1,6 +1,7 @@
 #include "client/cli/history/gaps.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "client/cli/wording.hpp"
 
@@ -53,22 +54,14 @@ bool is_notable(const Gap& gap) {
   return gap.until - gap.from >= notable_min || gap.reason == "not_stored";
 }
 
-bool lies_in(const Gaps& gaps, Moment time) {
-  return std::ranges::any_of(gaps, [&](const Gap& gap) { return gap.from <= time && time <= gap.until; });
-}
-
-bool is_interrupted(const Gaps& gaps, Moment from, Moment until) {
-  return std::ranges::any_of(gaps,
-                             [&](const Gap& gap) { return gap.from <= until && gap.until >= from && is_notable(gap); });
-}
-
-Gaps without(const Gaps& gaps, const Gap& cut) {
-  Gaps out;
-  for (const Gap& gap : gaps) {
-    if (gap.from < cut.from) out.push_back({gap.from, std::min(gap.until, cut.from), gap.reason});
-    if (gap.until > cut.until) out.push_back({std::max(gap.from, cut.until), gap.until, gap.reason});
+Gaps without(Gaps gaps, const Gaps& times) {
+  for (const Gap& cut : times) {
+    for (const Gap& gap : std::exchange(gaps, {})) {
+      if (gap.from < cut.from) gaps.push_back({gap.from, std::min(gap.until, cut.from), gap.reason});
+      if (gap.until > cut.until) gaps.push_back({std::max(gap.from, cut.until), gap.until, gap.reason});
+    }
   }
-  return out;
+  return gaps;
 }
 
 Gaps overlaps_of(const Gaps& gaps, const Gaps& times) {

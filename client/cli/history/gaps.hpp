@@ -30,11 +30,8 @@ void add_gaps(const Document& page, Gaps& gaps);
 Gaps credible(Gaps gaps);
 /// Whether a reader must be told of it. A quick restart is not worth that, since the node catches up afterwards.
 bool is_notable(const Gap& gap);
-bool lies_in(const Gaps& gaps, Moment time);
-/// Whether a notable gap overlaps this period.
-bool is_interrupted(const Gaps& gaps, Moment from, Moment until);
-/// Returns the parts of `gaps` that lie outside of `cut`.
-Gaps without(const Gaps& gaps, const Gap& cut);
+/// Returns the parts of `gaps` that lie in none of `times`.
+Gaps without(Gaps gaps, const Gaps& times);
 /// Returns the parts of `gaps` that lie in one of `times`.
 Gaps overlaps_of(const Gaps& gaps, const Gaps& times);
 /// `this node recorded nothing from 02:10:04 to 02:16:42`, for the last few that are notable. Empty if none is.

@@ -1,11 +1,6 @@
-#include <malloc.h>
-
 #include <algorithm>
-#include <set>
 
-#include "client/cli/history/episodes.hpp"
-#include "client/cli/history/reading.hpp"
-#include "client/cli/history/summary.hpp"
+#include "client/cli/history/teller.hpp"
 #include "client/cli/output.hpp"
 #include "client/cli/session.hpp"
 #include "client/cli/show/commands.hpp"
@@ -17,160 +12,119 @@ namespace history {
 namespace {
 
 /// With the titles and the last lines, they fill a terminal of 24 lines.
-constexpr std::size_t screen_lines = 18;
+constexpr const char* screen_lines = "18";
+constexpr const char* all_lines = "50000";
 
-Document document_of(const Episode& one, const Texts& texts) {
-  const auto text_or_null = [&](Text text) { return text == Text::none ? Document() : Document(texts[text]); };
-  Document common = Document::object(
-      {{"from", time_text(one.from)},
-       {"until", time_text(one.until)},
-       {"kind", std::string(one.kind)},
-       {"subject", one.subject},
-       {"text", one.text},
-       {"problem", Document::boolean(one.is_problem)},
-       {"in_gap", Document::boolean(one.is_in_gap)},
-       {"version", text_or_null(one.version)},
-       {"previous_version", text_or_null(one.version == Text::none ? Text::none : one.previous_version)}});
-  if (!one.downtime) return common;
-  const Downtime& downtime = *one.downtime;
-  Document named = common.with("served_by", downtime.reserves.empty() ? Document() : Document(served_by(downtime)));
-  if (one.kind == "failback") return named;
-  const auto seconds = [](Downtime::Length length) {
-    return Document::whole(std::chrono::round<std::chrono::seconds>(length).count());
-  };
-  return named.with("times", Document::whole(downtime.times()))
-      .with("seconds", seconds(downtime.length()))
-      .with("reserve_seconds", seconds(downtime.on_reserve + downtime.beside_own))
-      .with("cause", downtime.causes.empty() ? Document() : Document(std::string(downtime.causes.back())))
-      .with("open", Document::boolean(one.is_open));
+Document json_of(const Told& told) {
+  std::vector<Document> filled;
+  filled.reserve(told.filled.size());
+  for (const auto& [gap, url] : told.filled) {
+    filled.push_back(Document::object(
+        {{"from", time_text(gap.from)}, {"until", time_text(gap.until)}, {"reason", gap.reason}, {"url", url}}));
+  }
+  return Document::object({{"filled", filled}, {"source", told.source}});
 }
 
-Document document_of(const Gap& gap) {
-  return Document::object({{"from", time_text(gap.from)}, {"until", time_text(gap.until)}, {"reason", gap.reason}});
-}
-
-void print_json_list(const std::vector<Episode>& list, const Texts& texts) {
-  print_own("[");
-  for (const Episode& one : list) print_own((&one == list.data() ? "" : ",") + escaped(document_of(one, texts).json()));
-  print_own("]");
-}
-
-/// The lists are printed item by item, since their JSON trees would take more memory than all events.
-void print_history_json(const Session& session, const Episodes& episodes, const std::vector<Episode>& summary,
-                        const Texts& texts, const Coverage& coverage) {
-  std::vector<Document> gaps, filled;
-  for (const Gap& gap : coverage.gaps) gaps.push_back(document_of(gap));
-  for (const Filled& one : coverage.filled) filled.push_back(document_of(one.gap).with("url", one.url));
-  print_own("{\"episodes\":");
-  print_json_list(episodes.list, texts);
-  print_own(",\"summary\":");
-  print_json_list(summary, texts);
-  const bool is_partial = coverage.shortfall == Coverage::Shortfall::unreadable ||
-                          coverage.shortfall == Coverage::Shortfall::too_many || episodes.left_out > 0;
-  const Document rest = Document::object({{"since", time_text(coverage.since)},
-                                          {"until", coverage.until ? time_text(*coverage.until) : Document()},
-                                          {"gaps", gaps},
-                                          {"filled", filled},
-                                          {"partial", Document::boolean(is_partial)},
-                                          {"source", session.source()}});
-  print_line("," + rest.json().substr(1));
-}
-
-void print_lines(const std::vector<Episode>& lines, bool parts_routine) {
+void print_lines(const std::vector<Document>& lines, bool parts_routine) {
   constexpr std::size_t rows_at_once = 1'000;
   Table table({"FROM", "UNTIL", "WHAT", "WHERE", "DETAILS"});
   for (std::size_t at = 0; at < lines.size(); ++at) {
-    const Episode& one = lines[at];
-    if (parts_routine && at > 0 && lines[at - 1].is_problem && !one.is_problem) table.add({});
-    const bool has_end = one.until - one.from >= std::chrono::seconds(1) && !(one.downtime && one.is_open);
-    table.add({clock_text(one.from), has_end ? clock_text(one.until) : "-",
-               std::string(one.kind == "late" ? "not responding" : one.kind), one.subject, one.text});
+    const Document& one = lines[at];
+    if (parts_routine && at > 0 && lines[at - 1]["problem"] && !one["problem"]) table.add({});
+    const Moment from = moment_of(one["from"]).value_or(Moment()), until = moment_of(one["until"]).value_or(from);
+    const bool has_end = until - from >= std::chrono::seconds(1) && !one["open"];
+    table.add({clock_text(from), has_end ? clock_text(until) : "-",
+               one["kind"].is("late") ? "not responding" : one["kind"].text(), one["subject"].text(),
+               one["text"].text()});
     if ((at + 1) % rows_at_once == 0) table.print();
   }
   table.print();
 }
 
-std::string closing_line(const Arguments& arguments, const std::string& node, const Coverage& coverage, bool is_empty,
-                         bool has_left_reserves_out) {
-  const bool is_whole =
-      coverage.shortfall != Coverage::Shortfall::unreadable && std::ranges::none_of(coverage.gaps, is_notable);
+std::string closing_line(const Arguments& arguments, const Told& told, const Gaps& gaps, bool is_empty) {
+  const Document& history = told.history;
   std::string start = "No instance or node has come, failed or left";
   if (!is_empty) {
     start = "This is what has happened";
   } else if (arguments.has("--problems")) {
     start = "No problem is recorded";
-  } else if (!is_whole) {
+  } else if (history["shortfall"].is("unreadable") || std::ranges::any_of(gaps, is_notable)) {
     start = "Nothing is recorded";
-  } else if (has_left_reserves_out) {
+  } else if (history["reserves_left_out"]) {
     start = "No own instance or node has come, failed or left";
   }
-  std::set<std::string> others;
-  for (const Filled& one : coverage.filled)
-    if (is_notable(one.gap)) others.insert(one.url);
-  return start + " since " + clock_text(coverage.since) +
-         (coverage.until ? " and until " + clock_text(*coverage.until) : "") + " " + zone_text() + ", as seen by " +
-         node + (others.empty() ? "" : ", and in its gaps by " + joined(std::vector(others.begin(), others.end()))) +
-         ".";
+  const auto until = moment_of(history["until"]);
+  return start + " since " + clock_text(moment_of(history["since"]).value_or(Moment())) +
+         (until ? " and until " + clock_text(*until) : "") + " " + zone_text() + ", as seen by " +
+         told.source["url"].text() + ".";
 }
 
-void note_what_is_missing(const Coverage& coverage, const Episodes& episodes, bool is_json, bool knows_other_nodes) {
-  switch (coverage.shortfall) {
-    case Coverage::Shortfall::none:
-      break;
-    case Coverage::Shortfall::not_kept:
-      if (is_json) break;
-      if (!knows_other_nodes && coverage.has_joined_late)
-        note("this node has no earlier events; another node may, so name it in --nodes too");
-      if (!coverage.unanswered.empty()) note(coverage.unanswered + " may have earlier events, but could not be asked");
-      break;
-    case Coverage::Shortfall::unreadable:
-      note("the node cannot read its stored events at the moment, so older ones are missing");
-      break;
-    case Coverage::Shortfall::too_many:
-      note("there are too many events to go further back; name a service, or add --until " + time_text(coverage.since));
-      break;
+void print_history(const Arguments& arguments, const Told& told, const Gaps& gaps) {
+  const bool is_summary = !arguments.has("--all");
+  const Document totals = told.history["totals"];
+  const std::vector<Document> lines = told.history[is_summary ? "summary" : "episodes"].items();
+  print_lines(lines, /*parts_routine=*/is_summary);
+  print_line(closing_line(arguments, told, gaps, lines.empty()));
+  const auto shown =
+      std::ranges::count_if(lines, [](const Document& one) { return static_cast<bool>(one["problem"]); });
+  if (const auto more = totals["problems"].number() - shown; is_summary && more > 0)
+    print_line("Add --problems to see " + counted(more, "more problem") + ".");
+  if (std::ssize(lines) < totals["episodes"].number())
+    print_line("Add --all to see each of the " + counted(totals["episodes"].number(), "episode") + ".");
+  if (totals["events"].number() == 0 && told.history["reserves_left_out"])
+    print_line("Add --with-reserves to see what has happened to reserves.");
+}
+
+void note_what_is_missing(const Told& told, const Gaps& gaps, bool tells_start, bool knows_other_nodes) {
+  const Document& history = told.history;
+  if (history["shortfall"].is("not_kept") && tells_start) {
+    if (!knows_other_nodes && history["joined_late"])
+      note("this node has no earlier events; another node may, so name it in --nodes too");
+    if (!told.unanswered.empty()) note(told.unanswered + " may have earlier events, but could not be asked");
+  } else if (history["shortfall"].is("unreadable")) {
+    note("the node cannot read its stored events at the moment, so older ones are missing");
+  } else if (history["shortfall"].is("too_many")) {
+    note("there are too many events to go further back; name a service, or add --until " + history["since"].text());
   }
-  if (episodes.left_out > 0)
-    note(counted(episodes.left_out, "older episode") + " did not fit; name a service or a shorter period");
-  if (const std::string lack = lack_text(coverage.gaps); !lack.empty())
-    note(lack + ", and no other node could fill that in");
+  if (const std::int64_t left_out = history["totals"]["left_out"].number(); left_out > 0)
+    note(counted(left_out, "older episode") + " did not fit; name a service or a shorter period");
+  const std::string lack = lack_text(gaps);
+  if (lack.empty()) return;
+  const std::optional<Gap>& gap = told.known_elsewhere;
+  note(lack + (gap ? "; to see what another node has recorded, add --since " + time_text(gap->from) + " --until " +
+                         time_text(gap->until)
+                   : ", and no other node could fill that in"));
 }
 
 int show_history(const Arguments& arguments) {
-  // Otherwise glibc raises this threshold with each large list that is freed, and then keeps the memory of later ones.
-  mallopt(M_MMAP_THRESHOLD, 128 << 10);  // NOLINT(concurrency-mt-unsafe): no other thread runs yet
   Session session(arguments);
-  PackedEvents events(arguments.has("--with-reserves"));
-  const Coverage coverage = read_events(session, arguments, events);
-  const bool is_unread = coverage.shortfall == Coverage::Shortfall::unreadable;
-  const bool has_no_events = events.of_instances.empty() && events.of_outages.empty() && events.of_registry.empty();
-  if (has_no_events && !events.has_left_reserves_out && arguments.has("SERVICE") && !is_unread) {
+  const bool is_json = session.json(), lists_all = arguments.has("--all");
+  const char* const summary_lines = arguments.has("--problems") ? all_lines : screen_lines;
+  const Told told = ask_for_history(session, arguments,
+                                    {{"summary_limit", is_json     ? all_lines
+                                                       : lists_all ? "0"
+                                                                   : summary_lines},
+                                     {"episode_limit", is_json || lists_all ? all_lines : "0"},
+                                     {"problems", arguments.has("--problems") ? "true" : "false"},
+                                     {"reserves", arguments.has("--with-reserves") ? "true" : "false"}});
+  const Document& history = told.history;
+  Gaps gaps;
+  add_gaps(history, gaps);
+  const bool is_empty = history["totals"]["events"].number() + history["totals"]["episodes"].number() == 0;
+  if (is_empty && arguments.has("SERVICE") && !history["reserves_left_out"] && !history["shortfall"].is("unreadable")) {
     if (const std::string doubt = session.doubt_about(arguments.text("SERVICE")); !doubt.empty()) {
-      note_what_is_missing(coverage, {}, /*is_json=*/true, /*knows_other_nodes=*/false);
+      note_what_is_missing(told, gaps, /*tells_start=*/false, /*knows_other_nodes=*/false);
       throw Failure(exit_failed, doubt);
     }
   }
-  Episodes episodes = episodes_of(events, coverage);
-  if (arguments.has("--problems")) std::erase_if(episodes.list, [](const Episode& one) { return !one.is_problem; });
-  if (session.json()) {
-    print_history_json(session, episodes, summary_of(episodes.list, events.texts), events.texts, coverage);
-  } else if (arguments.has("--all")) {
-    print_lines(episodes.list, /*parts_routine=*/false);
-    print_line(closing_line(arguments, session.node(), coverage, episodes.list.empty(), events.has_left_reserves_out));
+  if (is_json) {
+    std::string text = history.json();  // adding members to its tree would copy that
+    text.back() = ',';
+    print_line(text + json_of(told).json().substr(1));
   } else {
-    std::vector<Episode> lines = summary_of(episodes.list, events.texts);
-    const auto problems = std::ranges::count(lines, true, &Episode::is_problem);
-    if (!arguments.has("--problems")) lines = most_notable(std::move(lines), screen_lines);
-    print_lines(lines, /*parts_routine=*/true);
-    print_line(closing_line(arguments, session.node(), coverage, lines.empty(), events.has_left_reserves_out));
-    if (const auto more = problems - std::ranges::count(lines, true, &Episode::is_problem); more > 0)
-      print_line("Add --problems to see " + counted(more, "more problem") + ".");
-    if (lines.size() < episodes.list.size())
-      print_line("Add --all to see each of the " + counted(std::ssize(episodes.list), "episode") + ".");
+    print_history(arguments, told, gaps);
   }
-  if (!session.json() && has_no_events && events.has_left_reserves_out)
-    print_line("Add --with-reserves to see what has happened to reserves.");
-  note_what_is_missing(coverage, episodes, session.json(), arguments.settings().nodes.size() > 1);
+  note_what_is_missing(told, gaps, !is_json, arguments.settings().nodes.size() > 1);
   return exit_done;
 }
 
@@ -183,8 +137,8 @@ Command history_command() {
       .summary = "Tell what has happened in the last day",
       .description =
           "Sums up the events on one screen, in local time. Problems come first, such as outages, failovers, "
-          "crash loops, lost nodes and drains without an end. Deployments and other routine follow. Where the node "
-          "was away, the events of another node fill the gap. `muster events` has the single events.",
+          "crash loops, lost nodes and drains without an end. Deployments and other routine follow. If the node "
+          "was away, the node that has missed the least is asked. `muster events` has the single events.",
       .parameters = {{.name = "SERVICE", .help = "Only this service"},
                      {.name = "--since",
                       .value = "TIME",

@@ -93,14 +93,11 @@ std::int64_t count_callers(Session& session, const std::string& service) {
   return std::ssize(callers);
 }
 
-void print_calls(Session& session, const Document& calls, const std::vector<Document>& troubled_callees) {
+void print_calls(const Document& calls, const std::vector<Document>& troubled_callees) {
   if (!calls) return;
   Table table({"", ""});
-  if (calls["called_by"].items().empty())
-    table.add({"Called by", "no caller is seen"});
-  else
-    table.add({lacks_working_instance(session, calls["service"].text()) ? "Affects" : "Called by",
-               call_ends_text(calls["called_by"])});
+  table.add(
+      {"Called by", calls["called_by"].items().empty() ? "no caller is seen" : call_ends_text(calls["called_by"])});
   if (!calls["calls"].items().empty()) table.add({"Calls", call_ends_text(calls["calls"], troubled_callees)});
   for (const Document& unknown : calls["unknown_names"].items()) table.add({"Mistake?", unknown_name_text(unknown)});
   table.add({"Not seen", unseen_callers_text(calls)});

@@ -18,7 +18,7 @@ Document read_calls(Session& session, const std::string& service);
 std::vector<Document> read_troubled_callees(Session& session, const Document& calls);
 
 /// Prints those, and which callers cannot be seen. If the service has no working instance, its callers are "affected".
-void print_calls(Session& session, const Document& calls, const std::vector<Document>& troubled_callees);
+void print_calls(const Document& calls, const std::vector<Document>& troubled_callees);
 
 /// How many callers of the service are seen. All guesses for one address count as one.
 std::int64_t count_callers(Session& session, const std::string& service);

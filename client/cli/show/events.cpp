@@ -124,7 +124,7 @@ void EventPrinter::print_past(std::optional<std::int64_t> count) {
   if (is_cut) {
     note("these are the last " + std::to_string(found) + " events; --limit or --since shows more");
     if (const auto at = moment_of(first["at"]); at && !history::is_ahead(*at)) {
-      gaps = history::without(gaps, {Moment::min(), *at});
+      gaps = history::without(gaps, {{Moment::min(), *at}});
       period_.since = std::max(period_.since, at);  // another node must not bring back the events that were left out
     }
   } else if (!is_partial_ && period_.since && kept_since && kept_since > period_.since &&

@@ -17,8 +17,8 @@ namespace muster::cli {
 namespace {
 
 /// `2 up, 1 down, 1 flapping, 3 reserves`.
-std::string states_cell(Session& session, const Document& service) {
-  const StateCounts own = count_own_states(session, service);
+std::string states_cell(const Document& service) {
+  const StateCounts own = state_counts_in(service["own_states"]);
   const std::int64_t reserves = service["instances"].number() - own.total();
   return joined({own.text(), service["flapping"] ? service["flapping"].text() + " flapping" : "",
                  service["own"] && reserves > 0 ? counted(reserves, "reserve") : ""});
@@ -29,6 +29,8 @@ int show_services(const Arguments& arguments) {
   Admin::Query query;
   if (arguments.has("TEXT")) query.emplace_back("q", model::name_without_slashes(arguments.text("TEXT")));
   if (arguments.has("--health")) query.emplace_back("health", joined(arguments.texts("--health"), ","));
+  const bool is_filtered = !query.empty();
+  if (!session.json()) query.emplace_back("details", "true");
   std::vector<Document> services;
   std::string suggestion;
   session.read_pages("/v1/services", query, [&](const Document& page) {
@@ -36,7 +38,7 @@ int show_services(const Arguments& arguments) {
     suggestion = shown_service(page["suggestion"].text());
   });
   if (services.empty())
-    note(query.empty() ? "no service is registered" : "no service matches" + did_you_mean(suggestion));
+    note(is_filtered ? "no service matches" + did_you_mean(suggestion) : "no service is registered");
   if (session.json()) {
     session.print(Document::object({{"services", services}}));
     return exit_done;
@@ -46,8 +48,7 @@ int show_services(const Arguments& arguments) {
   Table table({grouped ? "[NAMESPACE/GROUP/]SERVICE" : "SERVICE", "HEALTH", "INSTANCES", "STATES"});
   std::ranges::stable_sort(services, {}, rank_of_state);
   for (const Document& one : services)
-    table.add(
-        {shown_service(one["name"].text()), state_of_service(one), one["instances"].text(), states_cell(session, one)});
+    table.add({shown_service(one["name"].text()), state_of_service(one), one["instances"].text(), states_cell(one)});
   table.print();
   return exit_done;
 }

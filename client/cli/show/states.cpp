@@ -21,6 +21,20 @@ std::int64_t StateCounts::total() const {
   return up + late + not_responding + preserved + down + unknown + starting + drained + out_of_service + idle_reserves;
 }
 
+StateCounts state_counts_in(const Document& states) {
+  const auto of = [&](const char* state) { return states[state].number(); };
+  return {.up = of("up"),
+          .late = of("late"),
+          .not_responding = of("not_responding"),
+          .preserved = of("preserved"),
+          .down = of("down"),
+          .unknown = of("unknown"),
+          .starting = of("starting"),
+          .drained = of("drained"),
+          .out_of_service = of("out_of_service"),
+          .idle_reserves = of("idle_reserve")};
+}
+
 StateCounts count_states(Session& session, const Document& counts, const Admin::Query& scope) {
   const Document statuses = counts["statuses"];
   const auto counts_of = [&](const char* status, std::int64_t marked) -> Document {

@@ -25,6 +25,9 @@ struct StateCounts {
   std::string text() const;
 };
 
+/// Reads an object such as `own_states`.
+StateCounts state_counts_in(const Document& states);
+
 /// The counts of the API overlap: a crashed instance is DOWN, unreachable and late. Where they leave the states open,
 /// this asks the node. `scope` selects the instances that `counts` is about.
 StateCounts count_states(Session& session, const Document& counts, const Admin::Query& scope = {});

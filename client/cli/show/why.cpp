@@ -168,7 +168,7 @@ void print_why(Session& session, const Document& found, const std::string& servi
   }
   state.print();
   print_line();
-  print_calls(session, found["calls"], found["troubled_callees"].items());
+  print_calls(found["calls"], found["troubled_callees"].items());
   Table table({"TIME", "EVENT", "BY", "DETAILS"});
   for (const Document& event : events) {
     table.add({event_time_text(event["at"]), event_words(event), event["by"].text("-"), details_of(event)});

@@ -5,6 +5,7 @@ target_sources(muster_api PRIVATE
   drain_requests.cpp
   dry_run.cpp
   event_query.cpp
+  history_query.cpp
   long_poll.cpp
   native_api.cpp
   instance_document.cpp
@@ -25,6 +26,7 @@ target_sources(muster_api PRIVATE
   search/pages.cpp
   search/searches.cpp
   search/segment_facts.cpp
+  search/service_order.cpp
   search/service_rows.cpp
   search/text_index.cpp
   search/value_index.cpp

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
@@ -10,6 +11,7 @@
 #include "proto/peer/notices.hpp"
 #include "server/api/http/problem.hpp"
 #include "server/api/v1/event_query.hpp"
+#include "server/api/v1/history_query.hpp"
 #include "server/api/v1/watchers_query.hpp"
 #include "server/core/values/supply.hpp"
 
@@ -35,12 +37,16 @@ using FlappingServices = std::function<std::vector<FlappingService>()>;
 struct Outage {
   std::int64_t since_ms = 0;
   core::OutageCause cause = core::OutageCause::starting;
+
+  bool operator==(const Outage&) const = default;
 };
 
 /// A reserve that is not known to fail gets calls.
 struct Failover {
   std::int64_t since_ms = 0;
   std::string served_by;  ///< for people
+
+  bool operator==(const Failover&) const = default;
 };
 
 /// A service that has an outage, or a reserve that is UP.
@@ -51,9 +57,11 @@ struct DisruptedService {
   bool has_reserve_up = false;
 
   bool has_failed() const { return outage && core::is_failure(outage->cause); }
+  bool operator==(const DisruptedService&) const = default;
 };
-/// Returns them ordered by name.
-using DisruptedServices = std::function<std::vector<DisruptedService>()>;
+/// Ordered by name, and never null. It stays the same object until its content changes.
+using DisruptedList = std::shared_ptr<const std::vector<DisruptedService>>;
+using DisruptedServices = std::function<DisruptedList()>;
 
 struct Retirement {
   std::string document;
@@ -90,7 +98,10 @@ struct Documents {
   Retire retire = {};
   RecoveryActions recovery = {};
   FlappingServices flapping_services = [] { return std::vector<FlappingService>(); };
-  DisruptedServices disrupted_services = [] { return std::vector<DisruptedService>(); };
+  DisruptedServices disrupted_services = [none = std::make_shared<const std::vector<DisruptedService>>()] {
+    return none;
+  };
+  HistoryJson history = {};
 };
 
 }  // namespace muster::api::v1

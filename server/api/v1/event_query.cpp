@@ -43,6 +43,8 @@ std::optional<Problem> read_event_text(const std::string& name, std::string valu
   return std::nullopt;
 }
 
+}  // namespace
+
 std::optional<Problem> read_event_parameter(const std::string& name, const std::string& value, EventQuery& out) {
   if (name == "after") return read_event_number(name, value, "next", out.after);
   if (name == "before") return read_event_number(name, value, "previous", out.before);
@@ -72,8 +74,6 @@ std::optional<Problem> read_event_parameter(const std::string& name, const std::
   if (name == "outages") return read_either(name, value, "false", "true", out.with_outages);
   return unknown_parameter(name, event_parameters);
 }
-
-}  // namespace
 
 std::optional<Problem> read_event_query(const Query& query, EventQuery& out) {
   return read_each_once(

@@ -48,6 +48,7 @@ struct EventQuery {
 };
 
 std::optional<Problem> read_event_query(const Query& query, EventQuery& out);
+std::optional<Problem> read_event_parameter(const std::string& name, const std::string& value, EventQuery& out);
 
 using EventsDone = std::function<void(std::string document)>;
 /// Writes the document of GET /v1/events. Calls `done` once, before or after it returns.

@@ -57,6 +57,7 @@ constexpr Route<RouteHandler> routes[] = {
     {"/v1/snapshot", Method::get, Role::operate_all, &Recovery::snapshot},  // and `read`
     {"/v1/data-wait", Method::delete_, Role::operate_all, &Recovery::stop_waiting},
     {"/v1/events", Method::get, Role::read, &Reads::events},
+    {"/v1/history", Method::get, Role::read, &Reads::history},
     {"/v1/watchers", Method::get, Role::read, &Reads::watchers},
     {"/v1/calls", Method::get, Role::read, &Reads::calls},
 };

@@ -6,6 +6,7 @@
 
 #include "server/api/http/content.hpp"
 #include "server/api/http/document.hpp"
+#include "server/api/lists/json_list.hpp"
 #include "server/api/v1/calls.hpp"
 #include "server/api/v1/instance_document.hpp"
 #include "server/api/v1/list_document.hpp"
@@ -223,6 +224,20 @@ void Reads::events(const ExchangePtr& exchange) {
     Response response = document_response(exchange->request, etag, std::move(body), json_type);
     add_warning(response, warning);
     exchange->respond(std::move(response));
+  });
+}
+
+void Reads::history(const ExchangePtr& exchange) {
+  HistoryQuery query;
+  query.events.readable = exchange->request.readable();
+  if (const core::CallerPtr& caller = exchange->request.caller) query.events.reader = caller->name();
+  if (const auto problem = read_history_query(exchange->target.query, query))
+    return exchange->respond(problem_response(*problem));
+  query.accepts_gzip = accepts_gzip(exchange->request);
+  documents_.history(query, [exchange](const EncodedHistory& history) {
+    const auto* const problem = std::get_if<Problem>(&history);
+    exchange->respond(problem != nullptr ? problem_response(*problem)
+                                         : json_list_response(exchange->request, std::get<0>(history)));
   });
 }
 

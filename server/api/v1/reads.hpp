@@ -42,6 +42,7 @@ class Reads {
   void diff(const ExchangePtr& exchange);
   void alerts(const ExchangePtr& exchange);
   void events(const ExchangePtr& exchange);
+  void history(const ExchangePtr& exchange);
   void watchers(const ExchangePtr& exchange);
   void calls(const ExchangePtr& exchange);
 

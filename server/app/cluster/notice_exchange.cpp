@@ -1,20 +1,39 @@
 #include "server/app/cluster/notice_exchange.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <memory>
+#include <optional>
+#include <ranges>
 
 namespace muster::app {
+namespace {
+
+/// Returns the message with the services from `first` on, as far as they fit.
+net::Message message_from(const peer::Notices& all, std::size_t first) {
+  const auto part_of = [first](const auto& list) {
+    const auto part = list | std::views::drop(first) | std::views::take(peer::empty_services_max);
+    return std::vector(part.begin(), part.end());
+  };
+  return std::make_shared<const std::string>(peer::encode_notices(
+      {all.faults, all.retirements, part_of(all.empty_services), all.flapping, all.refusals, part_of(all.outages)}));
+}
+
+}  // namespace
 
 void NoticeExchange::send_notices(bool changed, const std::function<peer::Notices()>& notices) {
   constexpr std::size_t busy_bytes = 1 << 20;  // replication must never lose its link to these messages
-  net::Message message;
+  std::optional<peer::Notices> all;
   for (auto& [origin, link] : links_) {
     link.notices_due = link.notices_due || changed;
-    if (!link.notices_due || peers_.queued(origin) >= busy_bytes) continue;
-    if (!message) message = std::make_shared<const std::string>(peer::encode_notices(notices()));
-    link.notices_due = false;
-    peers_.send(origin, message);
+    while (link.notices_due && peers_.queued(origin) < busy_bytes) {
+      if (!all) all = notices();
+      peers_.send(origin, message_from(*all, link.services_sent));
+      link.services_sent += peer::empty_services_max;
+      link.notices_due = link.services_sent < std::max(all->empty_services.size(), all->outages.size());
+      if (!link.notices_due) link.services_sent = 0;
+    }
   }
 }
 

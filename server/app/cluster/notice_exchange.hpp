@@ -23,6 +23,7 @@ class NoticeExchange {
   void receive(const model::Origin& from, peer::Notices notices);
 
   /// Sends the notices to each peer that lacks them. Call it often, since a new or busy link gets them at a later call.
+  /// If a message has no room for all services, further ones follow. Peers add those up.
   void send_notices(bool changed, const std::function<peer::Notices()>& notices);
   using NoticesReceiver = std::function<void(const peer::Notices&)>;
   void on_notices(NoticesReceiver receiver) { receive_notices_ = std::move(receiver); }
@@ -38,6 +39,7 @@ class NoticeExchange {
  private:
   struct Link {
     bool notices_due = true;
+    std::size_t services_sent = 0;  ///< where the next message goes on with the empty services and the outages
     bool has_reported = false;
     std::vector<peer::Fault> faults = {};  ///< as the peer has reported them
     std::vector<peer::RefusalNotice> refusals = {};

@@ -88,7 +88,8 @@ ChangeDetails ChangeReader::read(const core::Change& change) {
       !after_.metadata(catalog_node_key))
     out.changed.add(Aspect::incarnation);
   if (before_.payload().checks != after_.payload().checks) out.changed.add(Aspect::check);
-  if (change.cause == core::Cause::changed && out.changed.empty()) out.changed.add(Aspect::other);
+  const bool is_written = change.circumstance == core::Circumstance::none;
+  if (change.cause == core::Cause::changed && is_written && out.changed.empty()) out.changed.add(Aspect::other);
   return out;
 }
 

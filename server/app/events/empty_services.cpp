@@ -1,40 +1,45 @@
 #include "server/app/events/empty_services.hpp"
 
-#include <algorithm>
-#include <iterator>
-#include <utility>
+#include <ranges>
 
 namespace muster::app {
 
 void EmptyServices::update(const std::string& service, bool empty, core::WallMs at_ms, bool cancelled) {
-  if (const auto place = places_.find(service); place != places_.end()) {
-    if (empty && at_ms < place->second->since_ms) return;  // removals of the past arrive in any order
-    forget(place->second);
+  if (const auto known = by_name_.find(service); known != by_name_.end()) {
+    if (empty && at_ms < known->second.first) return;  // removals of the past arrive in any order
+    forget(known->second);
   }
   if (!empty) return;
-  const auto earlier = std::ranges::find_if(latest_first_, [&](const auto& each) { return each.since_ms <= at_ms; });
-  const auto added = latest_first_.insert(earlier, {service, at_ms, cancelled});
-  places_.emplace(added->name, added);
-  if (latest_first_.size() <= services_max) return;
-  const auto needless = std::find_if(latest_first_.rbegin(), latest_first_.rend(), [&](const auto& each) {
-    return each.cancelled || std::chrono::milliseconds(at_ms - each.since_ms) >= memory;
-  });
-  forget(std::prev(needless == latest_first_.rend() ? latest_first_.end() : needless.base()));
+  const Order order{at_ms, ++added_};
+  by_name_.emplace(by_time_.emplace(order, api::v1::GoneService{service, at_ms, cancelled}).first->second.name, order);
+  if (cancelled) cancelled_.insert(order);
+  if (by_time_.size() <= room_) return;
+  const Order oldest = by_time_.begin()->first;
+  forget(cancelled_.empty() || std::chrono::milliseconds(at_ms - oldest.first) >= memory ? oldest
+                                                                                         : *cancelled_.begin());
 }
 
-void EmptyServices::forget(Services::iterator service) {
-  places_.erase(service->name);
-  latest_first_.erase(service);
+void EmptyServices::forget(Order order) {
+  by_name_.erase(by_time_.at(order).name);
+  by_time_.erase(order);
+  cancelled_.erase(order);
 }
 
 void EmptyServices::adopt(const api::v1::GoneService& service) {
-  if (!places_.contains(service.name)) update(service.name, /*empty=*/true, service.since_ms, service.cancelled);
+  if (!by_name_.contains(service.name)) update(service.name, /*empty=*/true, service.since_ms, service.cancelled);
+}
+
+void EmptyServices::forget_if(const std::function<bool(const api::v1::GoneService&)>& is_forgotten) {
+  for (auto place = by_time_.begin(); place != by_time_.end();)
+    if (const auto& [order, service] = *place++; is_forgotten(service)) forget(order);
 }
 
 std::vector<api::v1::GoneService> EmptyServices::services(core::WallMs now_ms) const {
   std::vector<api::v1::GoneService> out;
-  for (const api::v1::GoneService& service : latest_first_)
-    if (std::chrono::milliseconds(now_ms - service.since_ms) < memory) out.push_back(service);
+  for (const auto& [order, service] : std::views::reverse(by_time_)) {
+    if (std::chrono::milliseconds(now_ms - service.since_ms) >= memory) break;
+    out.push_back(service);
+  }
   return out;
 }
 

@@ -90,6 +90,7 @@ void EventHistory::resume() {
     }
   }
   last_ = last_of_earlier_runs_ = archive_->last();
+  if (earlier->gap.reason != store::EventGap::Reason::stopped) outages_.doubt_restored_outages(settings_.started_ms);
   Event started{.at_ms = settings_.started_ms,
                 .node = settings_.self.node,
                 .cause = cause_number("node_started"),
@@ -112,6 +113,10 @@ void EventHistory::add(const core::Change& change) {
   const bool switches_reserve = change.circumstance == core::Circumstance::reserve_needed ||
                                 change.circumstance == core::Circumstance::reserve_idle;
   if (switches_reserve && core::is_id_of_copy(change.entry->id)) return;
+  // In a service with a reserve, the core ends its doubt in a second step of the recovery.
+  if (change.circumstance == core::Circumstance::undoubted && change.earlier.get() == just_recovered_) return;
+  const bool recovers = change.old_status == core::Status::down && change.circumstance == core::Circumstance::none;
+  just_recovered_ = recovers ? change.entry.get() : nullptr;
   using Source = ToldEvents::Source;
   const bool is_own = change.node == settings_.self.node && change.boot == settings_.self.boot;
   Event event = maker_.of(change);
@@ -228,10 +233,15 @@ void EventHistory::find(const api::v1::EventQuery& query, const api::v1::EventsD
   search(query, [this, done](const EventSearch& found, bool partial) { done(document(found, partial)); });
 }
 
-std::string EventHistory::document(const EventSearch& search, bool partial) {
+EventCoverage EventHistory::coverage() {
   note_time();
   const store::EventReach reach = queries_.reach();
-  EventCoverage coverage{{reach.first, timeline_.kept_since(reach)}, timeline_.gaps(reach), {}, partial};
+  return {{reach.first, timeline_.kept_since(reach)}, timeline_.gaps(reach)};
+}
+
+std::string EventHistory::document(const EventSearch& search, bool partial) {
+  EventCoverage coverage = this->coverage();
+  coverage.partial = partial;
   // A reader that follows the ring misses nothing of what this run could not store.
   const bool follows_ring = search.range().first >= ring_.reach().first;
   for (const std::uint64_t last : timeline_.lost_numbers())

@@ -77,6 +77,10 @@ class EventHistory : public parts::Reporter {
   }
   /// Like search(), but `done` gets the body of GET /v1/events.
   void find(const api::v1::EventQuery& query, const api::v1::EventsDone& done);
+  /// How far back the events reach, and their gaps.
+  EventCoverage coverage();
+  /// Also of a node that only the stored events know.
+  std::string address_of(std::uint64_t node) const;
   /// Forgets the open searches, without a response.
   void drop_searches() { queries_.drop(); }
   /// Stores the rest. Call it after the loop has ended.
@@ -88,7 +92,6 @@ class EventHistory : public parts::Reporter {
   void each_second();
   void note_time();
   void store_addresses();
-  std::string address_of(std::uint64_t node) const;
   std::string document(const EventSearch& search, bool partial);
 
   const HistorySettings settings_;
@@ -98,6 +101,7 @@ class EventHistory : public parts::Reporter {
   ToldEvents told_;
   EventRing ring_;
   Timeline timeline_;
+  const void* just_recovered_ = nullptr;  ///< the entry of the last change, if that was a recovery
   std::uint64_t last_ = 0;
   std::uint64_t last_of_earlier_runs_ = 0;
   std::unique_ptr<EventArchive> archive_;  ///< null if events are kept only in memory

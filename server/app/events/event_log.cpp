@@ -1,5 +1,6 @@
 #include "server/app/events/event_log.hpp"
 
+#include <algorithm>
 #include <chrono>
 
 #include "config/value.hpp"
@@ -34,7 +35,32 @@ std::string statuses_of(const core::Change& change) {
 }  // namespace
 
 EventLog::EventLog(boost::asio::io_context& loop, Log& log, std::size_t events_max, HistorySettings history)
-    : log_(log), events_(loop, log, events_max, std::move(history)), summary_(loop) {}
+    : log_(log), events_max_(events_max), events_(loop, log, events_max, std::move(history)), summary_(loop) {
+  // The snapshot has the removals of only the last minutes.
+  const std::vector<api::v1::GoneService> remembered = events_.outages().services_by_last_own();
+  most_services_ = remembered.size();
+  set_room();
+  for (const api::v1::GoneService& service : remembered) empty_services_.adopt(service);
+}
+
+void EventLog::set_events_max(std::size_t events_max) {
+  events_.resize(events_max_ = events_max);
+  set_room();
+}
+
+void EventLog::note_size(const core::Gauges& gauges) {
+  most_services_ = std::max<std::size_t>(most_services_, gauges.services);
+  most_instances_ = std::max<std::size_t>(most_instances_, gauges.instances);
+  set_room();
+}
+
+/// The surplus is for names that come and go. Like the number of events, it is smaller where memory is short.
+void EventLog::set_room() {
+  const std::size_t surplus = std::max(events_max_, EmptyServices::room_min);
+  empty_services_.set_room(most_services_ + surplus);
+  events_.outages().set_room(most_services_ + surplus);
+  events_.flapping().set_room(most_instances_ + surplus);
+}
 
 void EventLog::add(const core::Change& change) {
   events_.add(change);

@@ -39,13 +39,19 @@ class EventLog {
   const EventHistory& history() const { return events_; }
   const EmptyServices& empty_services() const { return empty_services_; }
   EmptyServices& empty_services() { return empty_services_; }
-  void set_events_max(std::size_t events_max) { events_.resize(events_max); }
+  void set_events_max(std::size_t events_max);
+  /// Call it once a second. Whatever the registry has held at once may fail at once, and must then be remembered.
+  void note_size(const core::Gauges& gauges);
 
  private:
   /// Sets `example` for the next summary, unless there is one already.
   void sum_up(std::string& example, std::string text);
 
+  void set_room();
+
   Log& log_;
+  std::size_t events_max_;
+  std::size_t most_services_ = 0, most_instances_ = 0;
   EventHistory events_;
   EmptyServices empty_services_;
   boost::asio::steady_timer summary_;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 #include <utility>
 
 #include "server/core/encoding/author.hpp"
@@ -81,27 +80,29 @@ void EventRing::offer_to(EventSearch& search) const {
 
 std::vector<Loss> EventRing::losses(core::WallMs since_ms) const {
   constexpr std::size_t read_max = 10'000;
-  constexpr std::size_t losses_max = 1'000;
   std::map<std::string_view, std::map<std::string_view, Event>> lost;  // by service and id
-  std::set<std::pair<std::string_view, std::string_view>> crashed;
-  std::size_t room = losses_max;
-  for (std::size_t index = slots_.size() - std::min(slots_.size(), read_max); index < slots_.size(); ++index) {
+  std::map<std::pair<std::string_view, std::string_view>, core::WallMs> crashed;
+  const std::size_t first = slots_.size() - std::min(slots_.size(), read_max);
+  const bool has_dropped = reach_.first > 1 && latest_dropped_ms_ >= since_ms;
+  const bool may_be_more = first > 0 ? slots_[first - 1].at_ms >= since_ms : has_dropped;
+  for (std::size_t index = first; index < slots_.size(); ++index) {
     if (slots_[index].at_ms < since_ms - loss_memory.count()) continue;  // a crash comes before its eviction
     const Event event = decode_event(slots_[index].bytes);
     if (event.is_of_reserve) continue;
     const Finding finding = event.finding();
     // Only a host that runs can refuse a connection.
-    if (finding == Finding::crashed || finding == Finding::check_refused) crashed.emplace(event.name, event.id);
+    if (finding == Finding::crashed || finding == Finding::check_refused)
+      crashed.emplace(std::pair(event.name, event.id), event.at_ms);
     if (event.new_status == core::Status::up) crashed.erase({event.name, event.id});
     if (event.at_ms < since_ms) continue;
     const bool evicted = (event.is(core::Cause::expired) && finding != Finding::cause_unknown) ||
                          event.is(core::Cause::preservation_expired);
     if (evicted || (event.is(core::Cause::cancelled) && !core::remark_of_author(event.by).empty())) {
-      if (room > 0 && lost[event.name].insert_or_assign(event.id, event).second) --room;
+      lost[event.name].insert_or_assign(event.id, event);
     } else if (!lost.empty() && event.new_status == core::Status::up && event.old_status != core::Status::up) {
       const auto of_service = lost.find(event.name);
       if (of_service == lost.end()) continue;
-      room += std::erase_if(of_service->second, [&](const auto& one) {
+      std::erase_if(of_service->second, [&](const auto& one) {
         return one.first == event.id || (event.address && one.second.address == event.address);
       });
     }
@@ -110,11 +111,13 @@ std::vector<Loss> EventRing::losses(core::WallMs since_ms) const {
   for (const auto& [service, by_id] : lost) {
     for (const auto& item : by_id) {
       const Event& event = item.second;
-      const std::string_view crash = crashed.contains({service, event.id}) ? "crashed, and was evicted" : "";
+      const auto crash = crashed.find({service, event.id});
+      const bool has_crashed = crash != crashed.end();
+      std::string_view failure = has_crashed ? "crashed, and was evicted" : "";
+      if (event.is(core::Cause::cancelled)) failure = core::remark_of_author(event.by);
       out.push_back({std::string(service), std::string(event.id), event.address ? model::to_string(*event.address) : "",
-                     std::string(event.host_name),
-                     std::string(event.is(core::Cause::cancelled) ? core::remark_of_author(event.by) : crash),
-                     event.at_ms, std::string(event.version)});
+                     std::string(event.host_name), std::string(failure), has_crashed ? crash->second : event.at_ms,
+                     std::string(event.version), may_be_more});
     }
   }
   return out;

@@ -55,8 +55,7 @@ void write_event(v1::JsonWriter& out, const Event& event, const AddressOfNode& a
   if (event.is_of_node()) out.time_or_null("away_since", event.other_ms.value_or(0));
   if (event.subject() == EventSubject::service && event.other_ms) out.time("began_at", *event.other_ms);
   if (event.cause == cause_number("failover_began")) out.text("served_by", event.host_name);
-  if (const Finding finding = event.finding(); finding != Finding::none)
-    out.text("finding", finding_names.at(static_cast<std::size_t>(finding)));
+  if (const Finding finding = event.finding(); finding != Finding::none) out.text("finding", to_string(finding));
   if (const auto remark = core::remark_of_author(event.by); !remark.empty() && event.is(core::Cause::cancelled))
     out.text("remark", remark);
   if (event.is_of_instance() && core::is_author_via(event.by)) out.boolean("forwarded", true);
@@ -64,13 +63,12 @@ void write_event(v1::JsonWriter& out, const Event& event, const AddressOfNode& a
 }
 
 void write_gaps(v1::JsonWriter& out, const EventCoverage& coverage, const api::v1::EventQuery& query) {
-  constexpr std::array<std::string_view, 6> reasons{"stopped", "ended", "not_stored", "paused", "", "isolated"};
   out.key("gaps").open_array();
   for (const store::EventGap& gap : coverage.gaps) {
     if (gap.until_ms < std::max(query.since_ms.value_or(0), coverage.reach.since_ms)) continue;
     if (query.until_ms && gap.from_ms >= *query.until_ms) continue;
     out.open_object().time("from", gap.from_ms).time("until", gap.until_ms);
-    out.text("reason", reasons.at(static_cast<std::size_t>(gap.reason))).close_object();
+    out.text("reason", to_string(gap.reason)).close_object();
   }
   out.close_array();
 }
@@ -102,6 +100,15 @@ std::uint64_t previous_of(const EventSearch& search, const EventCoverage& covera
 }
 
 }  // namespace
+
+std::string_view to_string(Finding finding) {
+  return finding_names.at(static_cast<std::size_t>(finding));
+}
+
+std::string_view to_string(store::EventGap::Reason reason) {
+  constexpr std::array<std::string_view, 6> reasons{"stopped", "ended", "not_stored", "paused", "", "isolated"};
+  return reasons.at(static_cast<std::size_t>(reason));
+}
 
 std::string events_document(const EventSearch& search, const EventCoverage& coverage, const model::Origin& self,
                             const AddressOfNode& address_of) {

@@ -19,6 +19,10 @@ struct EventCoverage {
   bool partial = false;                  ///< the search has ended before EventSearch::unread()
 };
 
+// The names in the API.
+std::string_view to_string(Finding finding);
+std::string_view to_string(store::EventGap::Reason reason);
+
 /// Returns the body of GET /v1/events.
 std::string events_document(const EventSearch& search, const EventCoverage& coverage, const model::Origin& self,
                             const AddressOfNode& address_of);

@@ -10,6 +10,8 @@
 #include <unordered_map>
 #include <vector>
 
+#include <boost/unordered/unordered_flat_map.hpp>
+
 #include "server/app/events/event.hpp"
 
 namespace muster::app {
@@ -33,9 +35,12 @@ class Flapping {
   static constexpr std::uint64_t failures_min = 3;
   /// Well above the five minutes that Kubernetes waits between restarts.
   static constexpr std::chrono::milliseconds quiet_time = std::chrono::minutes(15);
-  /// Failures of further instances are not counted until a series ends. With the longest names, this is about 10 MB.
+  /// So many series are kept with their names, which takes about 10 MB with the longest. Those with the fewest failures
+  /// go to the *shelf*, which keeps only their counts, and return from there at their next failure.
   static constexpr std::size_t series_max = 5'000, series_of_service_max = 100;
 
+  /// How many series the shelf has room for, at about 100 bytes each. Beyond that, the older half is forgotten.
+  void set_room(std::size_t series) { room_ = series; }
   /// Call it for each event, the oldest first, also for those that an earlier run has stored.
   void observe(const Event& event);
   /// Takes over what a peer has seen, as far as that is more than this node knows.
@@ -61,6 +66,14 @@ class Flapping {
     std::optional<model::IpAddress> address = {};
     std::string heir = {};  ///< the id that has registered at its address since it crashed
   };
+  struct Shelved {
+    std::uint64_t failures = 0, crashes = 0;
+    core::WallMs since_ms = 0, last_ms = 0, before_last_ms = 0, adopted_until_ms = 0;
+    Condition condition = Condition::works;
+
+    static Shelved of(const Followed& followed);
+    Followed with_id(std::string_view id) const;
+  };
   using Group = std::vector<Followed>;
   struct NameHash {
     using is_transparent = void;
@@ -70,14 +83,19 @@ class Flapping {
   /// The condition that the event brings if it is a failure.
   static std::optional<Condition> failure_in(const Event& event);
   static Followed* find(Group& group, std::string_view id);
-  /// Null if there is no room.
-  Followed* find_or_add(std::string_view service, std::string_view id);
+  Followed& find_or_add(std::string_view service, std::string_view id);
+  void shelve(std::string_view service, const Followed& followed);
+  void shelve_least();
   void count(const Event& event, Condition condition);
-  void follow(Group& group, const Event& event);
+  static void note_heir(Group& group, const Event& event);
+  static void follow(Followed& followed, const Event& event);
 
   std::unordered_map<std::string, Group, NameHash, std::equal_to<>> by_service_;
   std::size_t size_ = 0;
+  boost::unordered_flat_map<std::uint64_t, Shelved> shelf_;  ///< by a hash of service and id
+  std::size_t room_ = series_max;
   core::WallMs swept_ms_ = 0;
+  bool may_flap_ = false;  ///< otherwise for_each(), which each search calls, need not read the series
 };
 
 }  // namespace muster::app

@@ -25,6 +25,7 @@ struct NoteGroup {
   core::WallMs at_ms = 0;
   std::string only_service;          ///< of a host's instances; empty if they have several
   bool is_version_replaced = false;  ///< that of the latest failure
+  bool may_be_more = false;
 };
 using NoteGroups = std::map<std::string, NoteGroup>;
 
@@ -35,7 +36,8 @@ struct Note {
 };
 
 std::string instances_in(const NoteGroup& group) {
-  return std::to_string(group.names.size()) + (group.names.size() == 1 ? " instance" : " instances");
+  return std::to_string(group.names.size()) + (group.may_be_more ? " or more" : "") +
+         (group.names.size() == 1 && !group.may_be_more ? " instance" : " instances");
 }
 
 Note note_of_evictions(const std::string& address, const NoteGroup& group) {
@@ -90,6 +92,7 @@ void write_notes(v1::JsonWriter& out, const NoteFacts& facts, core::WallMs now_m
     }
     if (!has_failed && !loss.host_name.empty() && loss.host_name != host) group.about = loss.host_name;
     group.at_ms = std::max(group.at_ms, loss.at_ms);
+    group.may_be_more = loss.may_be_more;
   }
   for (const Starting& one : facts.starting) {
     if (now_ms - one.since_ms < start_patience.count()) continue;

@@ -19,9 +19,10 @@ struct Loss {
   std::string id;
   std::string address;
   std::string host_name;
-  std::string failure;  ///< how its program has ended; empty if only its heartbeats have stopped
-  core::WallMs at_ms = 0;
+  std::string failure;     ///< how its program has ended; empty if only its heartbeats have stopped
+  core::WallMs at_ms = 0;  ///< of its crash, or else of its removal
   std::string version = {};
+  bool may_be_more = false;          ///< not all events of that time were read
   bool is_version_replaced = false;  ///< no instance of its service runs that version any more
 };
 

@@ -5,12 +5,12 @@
 #include <chrono>
 #include <cstdlib>
 #include <iterator>
+#include <memory>
 #include <set>
 #include <utility>
 
 #include "proto/model/sorting.hpp"
 #include "proto/model/utf8.hpp"
-#include "server/app/events/empty_services.hpp"
 #include "server/app/events/notes.hpp"
 #include "server/core/encoding/author.hpp"
 #include "server/core/values/copies.hpp"
@@ -51,6 +51,12 @@ const OutageWords& words_for(OutageCause cause) {
 OutageCause outage_cause_in(Finding finding) {
   const auto* const found = std::ranges::find(outage_words, finding, &OutageWords::finding);
   return found == outage_words.end() ? OutageCause::failed : static_cast<OutageCause>(found - outage_words.begin());
+}
+
+/// Whether the history tells an outage differently with the new cause. A start continues whatever was planned.
+bool is_other_kind(OutageCause told, OutageCause now) {
+  if (core::is_failure(told) || core::is_failure(now)) return core::is_failure(told) != core::is_failure(now);
+  return now != OutageCause::starting && (told == OutageCause::deregistered) != (now == OutageCause::deregistered);
 }
 
 /// A deregistration has a remark only if the program has failed. A drained instance may be switched off.
@@ -109,7 +115,7 @@ void ServiceOutages::remember(const Event& event) {
   if (event.cause == cause_number("outage_began")) {
     const OutageCause cause = outage_cause_in(event.finding());
     state.outage = Outage{{since_ms, cause}, event.at_ms, /*has_worked=*/true};
-    state.told_outage = {since_ms, core::is_failure(cause), /*may_be_hidden=*/core::is_failure(cause)};
+    state.told_outage = {since_ms, cause, /*may_be_hidden=*/core::is_failure(cause)};
   } else if (event.cause == cause_number("outage_ended")) {
     state.outage.reset();
     state.told_outage.reset();
@@ -134,7 +140,25 @@ void ServiceOutages::remember_instance(const Event& event) {
   state.told_outage->ended_ms = event.at_ms;
 }
 
+bool ServiceOutages::doubts_restored_data(core::WallMs now_ms) const {
+  return killed_before_ms_ && std::chrono::milliseconds(std::abs(now_ms - *killed_before_ms_)) < failures_found_within;
+}
+
+/// The events have told each outage but those of the last second. So one that only the snapshot has is probably over.
+void ServiceOutages::note_restored_outages(const core::Node& node, core::WallMs now_ms) {
+  has_looked_ = true;
+  if (!killed_before_ms_) return;
+  for (const std::string& name : node.services_with_unusual_supply()) {
+    const ServiceNow service = look_at(node, name, now_ms);
+    if (service.works || service.supply.own == 0 || has_outage(name)) continue;
+    Outage& outage = states_[name].outage.emplace(Outage{{now_ms, OutageCause::starting}, now_ms});
+    outage.is_unconfirmed = true;
+    update_cause(service, outage);
+  }
+}
+
 void ServiceOutages::follow(const core::Node& node, std::span<const core::Change> changes) {
+  if (!has_looked_) note_restored_outages(node, killed_before_ms_.value_or(0));
   for (auto first = changes.begin(); first != changes.end();) {
     const std::string& name = *first->entry->service;
     const auto end =
@@ -149,6 +173,7 @@ void ServiceOutages::follow(const core::Node& node, std::span<const core::Change
 void ServiceOutages::follow_service(const ServiceNow& service, std::span<const core::Change> changes) {
   const auto place = states_.try_emplace(service.name).first;
   State& state = place->second;
+  may_differ_ = true;
   if (service.works) {
     state.outage.reset();
     const auto is_new_and_up = [&](const core::Change& change) {
@@ -179,6 +204,7 @@ void ServiceOutages::note_change(const core::Change& change, bool has_own, Outag
   else if (core::is_reserve(change))
     outage.departure = OutageCause::deregistered;
   if (change.past || !change.earlier) return;
+  if (change.old_status == core::Status::up || !change.new_status) outage.is_unconfirmed = false;
   outage.has_worked = outage.has_worked || change.earlier->times.up_since_ms != 0;
   const bool had_failed =
       change.old_status != core::Status::starting && change.old_status != core::Status::out_of_service;
@@ -197,10 +223,12 @@ void ServiceOutages::update_cause(const ServiceNow& service, Outage& outage) {
   const OutageCause cause = std::max(evidence.cause, departure.value_or(OutageCause::starting));
   if (cause == OutageCause::evicted && outage.cause == OutageCause::failed) return;  // the crash says more
   if (core::is_failure(cause) || !core::is_failure(outage.cause) || is_handled) outage.cause = cause;
+  if (outage.cause == OutageCause::drained) outage.is_unconfirmed = false;  // drains are stored at once
 }
 
 void ServiceOutages::update_failover(const ServiceNow& service, State& state) {
   state.has_reserve_up = service.supply.reserves_up > 0;
+  state.works = service.works;
   if (service.supply.reserves_serving == 0) {
     state.failover.reset();
   } else if (!state.failover) {
@@ -213,14 +241,23 @@ void ServiceOutages::update_failover(const ServiceNow& service, State& state) {
 void ServiceOutages::tell(const ServiceNow& service, State& state, Finding end) {
   if (service.node.state() != core::NodeState::ready) return;
   tell_end_of_outage(service, state, end);
+  if (state.outage && state.outage->is_unconfirmed) return;
   tell_outage(service, state);
-  state.failover ? tell_failover(service, state) : tell_end_of_failover(service, state);
+  if (state.failover) {
+    state.failover_ended_ms.reset();
+    return tell_failover(service, state);
+  }
+  if (!state.failover_ended_ms) state.failover_ended_ms = service.at_ms;
+  const bool may_be_hidden = !state.outage && state.told_outage;
+  if (!may_be_hidden) tell_end_of_failover(service, state);
 }
 
 void ServiceOutages::tell_end_of_outage(const ServiceNow& service, State& state, Finding end) {
   if (!state.told_outage) return;
   ToldOutage& told = *state.told_outage;
-  if (state.outage && service.supply.own > 0 && std::exchange(told.may_be_hidden, false)) {
+  const bool is_found_again =
+      state.outage && (service.supply.own > 0 || (told.ended_ms && core::is_failure(state.outage->cause)));
+  if (is_found_again && std::exchange(told.may_be_hidden, false)) {
     told.ended_ms.reset();
     state.outage->since_ms = told.since_ms;
     state.outage->has_worked = true;
@@ -242,12 +279,12 @@ void ServiceOutages::tell_end_of_outage(const ServiceNow& service, State& state,
   state.told_outage.reset();
 }
 
-/// It is told again when it becomes a failure or ceases to be one, so that the history and the next run know that.
+/// It is told again when it becomes a failure or a stop, or ceases to be one. The history and the next run need that.
 void ServiceOutages::tell_outage(const ServiceNow& service, State& state) {
   if (!state.outage || !state.outage->has_worked) return;
   const Outage& outage = *state.outage;
-  if (state.told_outage && state.told_outage->is_failure == core::is_failure(outage.cause)) return;
-  state.told_outage = {outage.since_ms, core::is_failure(outage.cause)};
+  if (state.told_outage && !is_other_kind(state.told_outage->cause, outage.cause)) return;
+  state.told_outage = {outage.since_ms, outage.cause};
   const OutageWords& words = words_for(outage.cause);
   record({.at_ms = std::max(service.at_ms, outage.since_ms),
           .cause = cause_number("outage_began"),
@@ -278,11 +315,12 @@ void ServiceOutages::tell_failover(const ServiceNow& service, State& state) {
 void ServiceOutages::tell_end_of_failover(const ServiceNow& service, State& state) {
   const bool had_only_reserves = std::exchange(state.had_only_reserves, false);
   const std::optional<api::v1::Failover> told = std::exchange(state.told_failover, std::nullopt);
+  const core::WallMs at_ms = std::exchange(state.failover_ended_ms, std::nullopt).value_or(service.at_ms);
   if (!told && !(had_only_reserves && service.works)) return;
   OutageWords words{told ? Finding::none : Finding::no_own, "its own instances take the calls"};
   if (!service.works || service.supply.reserves_idle == 0)
     words = {Finding::reserve_lost, "its reserve has failed or left"};
-  record({.at_ms = std::max(service.at_ms, told ? told->since_ms : 0),
+  record({.at_ms = std::max(at_ms, told ? told->since_ms : 0),
           .cause = cause_number("failover_ended"),
           .other_ms = told ? std::optional(told->since_ms) : std::nullopt,
           .reason = words.reason,
@@ -315,6 +353,8 @@ std::vector<std::string> ServiceOutages::take_events() {
 }
 
 void ServiceOutages::review(const core::Node& node, core::WallMs now_ms, const IsRetired& is_retired) {
+  if (!has_looked_) note_restored_outages(node, killed_before_ms_.value_or(0));
+  may_differ_ = true;
   if (node.gauges().isolated) isolated_ms_ = now_ms;
   was_isolated_lately_ = std::chrono::milliseconds(std::abs(now_ms - isolated_ms_)) < renewals_known_within;
   for (std::string& name : node.services_with_unusual_supply()) states_.try_emplace(std::move(name));
@@ -335,6 +375,7 @@ void ServiceOutages::review(const core::Node& node, core::WallMs now_ms, const I
       if (is_retired(service.name, state.outage->last_own_ms)) end = Finding::retired;
       if (end != Finding::none) state.outage.reset();
     }
+    if (state.outage && !doubts_restored_data(now_ms)) state.outage->is_unconfirmed = false;
     update_failover(service, state);
     if (std::exchange(state.have_reserves_changed, false) && state.failover)
       state.failover->served_by = names_of_serving_reserves(*node.service(service.name));
@@ -348,12 +389,12 @@ void ServiceOutages::review(const core::Node& node, core::WallMs now_ms, const I
 /// The oldest go first, and those that were ended on purpose before the others.
 void ServiceOutages::forget_excess(const core::Node& node, std::vector<States::iterator> without_instances,
                                    core::WallMs now_ms) {
-  is_full_ = without_instances.size() >= EmptyServices::services_max;
-  if (without_instances.size() <= EmptyServices::services_max) return;
+  is_full_ = without_instances.size() >= room_;
+  if (without_instances.size() <= room_) return;
   model::stable_sort(without_instances, {}, [](States::iterator one) {
     return std::pair(core::is_failure(one->second.outage->cause), one->second.outage->last_own_ms);
   });
-  without_instances.resize(without_instances.size() - EmptyServices::services_max);
+  without_instances.resize(without_instances.size() - room_);
   for (const States::iterator place : without_instances) {
     place->second.outage.reset();
     tell({node, place->first, {}, now_ms}, place->second, Finding::forgotten);
@@ -361,11 +402,37 @@ void ServiceOutages::forget_excess(const core::Node& node, std::vector<States::i
   }
 }
 
-std::vector<api::v1::DisruptedService> ServiceOutages::services() const {
-  std::vector<api::v1::DisruptedService> out;
+api::v1::DisruptedList ServiceOutages::services() const {
+  if (!may_differ_) return shown_;
+  std::vector<api::v1::DisruptedService> now;
   for (const auto& [service, state] : states_)
     if (state.outage || state.has_reserve_up)
-      out.push_back({service, state.outage, state.failover, state.has_reserve_up});
+      now.push_back({service, state.outage, state.failover, state.has_reserve_up});
+  if (!shown_ || *shown_ != now) shown_ = std::make_shared<const decltype(now)>(std::move(now));
+  may_differ_ = false;
+  return shown_;
+}
+
+std::vector<PresentOutage> ServiceOutages::present() const {
+  std::vector<PresentOutage> out;
+  for (const auto& [service, state] : states_) {
+    PresentOutage one{.service = service, .may_be_hidden = !state.outage && state.told_outage};
+    if (const auto& outage = state.outage; outage && (outage->has_worked || outage->cause != OutageCause::starting)) {
+      one.outage = *outage;
+      one.cause = words_for(outage->cause).finding;
+      one.is_unconfirmed = outage->is_unconfirmed;
+    }
+    if (state.works || one.outage) one.failover = state.failover;
+    if (one.outage || one.failover || one.may_be_hidden) out.push_back(std::move(one));
+  }
+  return out;
+}
+
+std::vector<api::v1::GoneService> ServiceOutages::services_by_last_own() const {
+  std::vector<api::v1::GoneService> out;
+  for (const auto& [service, state] : states_)
+    if (const auto& outage = state.outage)
+      out.push_back({service, outage->last_own_ms, outage->cause == OutageCause::deregistered});
   return out;
 }
 
@@ -374,12 +441,13 @@ bool ServiceOutages::has_outage(std::string_view service) const {
   return found != states_.end() && found->second.outage;
 }
 
-/// Those with a reserve come first, since a message has room for only so many.
+/// Those with a reserve come first, since their alert depends on the cause, and many take several messages.
 std::vector<peer::OutageNotice> ServiceOutages::notices(const core::Node& node, core::WallMs now_ms) const {
   std::vector<peer::OutageNotice> out;
   for (const bool has_reserves : {true, false})
     for (const auto& [service, state] : states_)
-      if (const auto& outage = state.outage; outage && node.has_reserves(service) == has_reserves)
+      if (const auto& outage = state.outage;
+          outage && !outage->is_unconfirmed && node.has_reserves(service) == has_reserves)
         out.push_back({service, now_ms - outage->since_ms, now_ms - outage->last_own_ms,
                        static_cast<std::uint8_t>(outage->cause), outage->has_worked});
   return out;
@@ -390,7 +458,8 @@ void ServiceOutages::adopt(const core::Node& node, const peer::OutageNotice& not
   if (look_at(node, notice.service, now_ms).works || (is_full_ && !node.has_instances(notice.service))) return;
   if (std::chrono::milliseconds(notice.last_own_age_ms) >= EmptyServices::memory) return;
   std::optional<Outage>& outage = states_[notice.service].outage;
-  if (outage && outage->has_worked) return;
+  may_differ_ = true;
+  if (outage && outage->has_worked && !outage->is_unconfirmed) return;
   const OutageCause cause = std::min(static_cast<OutageCause>(notice.cause), OutageCause::failed);
   outage = Outage{{now_ms - notice.age_ms, cause}, now_ms - notice.last_own_age_ms, notice.has_worked};
 }

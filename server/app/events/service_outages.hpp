@@ -9,7 +9,9 @@
 #include <vector>
 
 #include "server/api/v1/documents.hpp"
+#include "server/app/events/empty_services.hpp"
 #include "server/app/events/event.hpp"
+#include "server/app/events/present_outage.hpp"
 #include "server/core/node.hpp"
 
 namespace muster::app {
@@ -28,6 +30,10 @@ class ServiceOutages {
 
   /// Call it for the events of earlier runs, the oldest first.
   void remember(const Event& event);
+  /// Call it if the earlier run has ended without a shutdown. Its snapshot may then be older than its events.
+  void doubt_restored_outages(core::WallMs started_ms) { killed_before_ms_ = started_ms; }
+  /// How many services without instances are remembered.
+  void set_room(std::size_t services) { room_ = services; }
   /// Call it with the changes that the node has just made.
   void follow(const core::Node& node, std::span<const core::Change> changes);
   /// Call it once a second. It finds what no change shows, as when a service begins to fail open.
@@ -41,8 +47,11 @@ class ServiceOutages {
   /// Returns all others, those of outages first.
   std::vector<std::string> take_events();
 
-  /// Ordered by name.
-  std::vector<api::v1::DisruptedService> services() const;
+  api::v1::DisruptedList services() const;
+  /// What the registry shows now, whatever the events have told. Ordered by name.
+  std::vector<PresentOutage> present() const;
+  /// The services with an outage, each with the time at which it last had an own instance.
+  std::vector<api::v1::GoneService> services_by_last_own() const;
   bool has_outage(std::string_view service) const;
 
   /// A node that has restarted learns from its peers since when services are out, and why.
@@ -53,6 +62,7 @@ class ServiceOutages {
   struct Outage : api::v1::Outage {
     core::WallMs last_own_ms = 0;  ///< when the service last had an own instance
     bool has_worked = false;       ///< a service that starts for the first time makes no event
+    bool is_unconfirmed = false;   ///< see PresentOutage
     // What changes have shown since the cause was last decided:
     std::optional<core::OutageCause> departure = {};  ///< how an own instance has left
     bool is_failure_handled = false;                  ///< an instance that had failed was drained or deregistered
@@ -60,7 +70,7 @@ class ServiceOutages {
   /// An outage whose beginning the events have told, but not yet its end.
   struct ToldOutage {
     core::WallMs since_ms = 0;
-    bool is_failure = false;
+    core::OutageCause cause = core::OutageCause::starting;
     /// An earlier run has told it. After a start, dead instances seem to work until they have been checked again.
     bool may_be_hidden = false;
     std::optional<core::WallMs> ended_ms = {};
@@ -70,6 +80,8 @@ class ServiceOutages {
     std::optional<Outage> outage;
     std::optional<ToldOutage> told_outage;
     std::optional<api::v1::Failover> failover, told_failover;
+    std::optional<core::WallMs> failover_ended_ms;  ///< while that is not told, since the outage may be hidden
+    bool works = false;
     bool has_reserve_up = false;
     bool have_reserves_changed = false;  ///< since `failover` has named them
     bool had_only_reserves = false;      ///< it has lived on them without a failover, since it had no own instance
@@ -89,6 +101,8 @@ class ServiceOutages {
 
   ServiceNow look_at(const core::Node& node, const std::string& service, core::WallMs at_ms) const;
   void remember_instance(const Event& event);
+  bool doubts_restored_data(core::WallMs now_ms) const;
+  void note_restored_outages(const core::Node& node, core::WallMs now_ms);
   void follow_service(const ServiceNow& service, std::span<const core::Change> changes);
   static void note_change(const core::Change& change, bool has_own, Outage& outage);
   static void update_cause(const ServiceNow& service, Outage& outage);
@@ -103,7 +117,12 @@ class ServiceOutages {
 
   const std::uint64_t self_;
   States states_;
-  core::WallMs isolated_ms_ = 0;  ///< the last review at which the node was isolated
+  std::size_t room_ = EmptyServices::room_min;
+  std::optional<core::WallMs> killed_before_ms_;
+  bool has_looked_ = false;               ///< at the registry, in this run
+  mutable api::v1::DisruptedList shown_;  ///< what services() has returned last
+  mutable bool may_differ_ = true;        ///< from `shown_`
+  core::WallMs isolated_ms_ = 0;          ///< the last review at which the node was isolated
   bool was_isolated_lately_ = false;
   bool is_full_ = false;                                                ///< of services without instances
   std::multimap<std::string, std::string, std::less<>> outage_events_;  ///< by service

@@ -36,6 +36,7 @@ bool has_caught_up(const core::Record& record, std::uint64_t clock) {
 void ToldEvents::Last::follow(const Event& event) {
   clock = std::max(clock, event.clock);
   listed = event.new_status.has_value();
+  has_failed = has_failed && event.new_status == core::Status::down;
   if (event.changed.has(api::v1::Aspect::drain)) drain = hash_of_drain(event);
   if (event.clock == 0)
     observed = event.cause;
@@ -54,7 +55,10 @@ void ToldEvents::remember(const Event& event) {
     writes_.insert(hash_of_write(event));
     clocks_[event.node] = std::max(clocks_[event.node], event.clock);
   }
-  if (event.is_of_instance() || !event.has_unknown_cause()) last_[subject_of_event(event)].follow(event);
+  if (!event.is_of_instance() && event.has_unknown_cause()) return;
+  Last& last = last_[subject_of_event(event)];
+  last.follow(event);
+  last.has_failed = event.new_status == core::Status::down;
 }
 
 bool ToldEvents::is_away(const Event& of_node) const {
@@ -76,9 +80,10 @@ bool ToldEvents::judge(const Event& event, Source source, const core::Entry* bef
         (event.clock != 0 ? repeats_write(*last, event, source, before) : repeats_finding(*last, event)))
       return false;
   }
+  const bool is_repeated = last != nullptr && repeats_failure(*last, event);
   if (last != nullptr) last->follow(event);
   if (event.is(core::Cause::registered)) just_registered_ = subject;
-  return true;
+  return !is_repeated;
 }
 
 /// The writes of one node arrive in their order, so an earlier run that has told a later one has had this one too.
@@ -103,6 +108,14 @@ bool ToldEvents::repeats_write(const Last& last, const Event& event, Source sour
   if (writes_.erase(hash_of_write(event)) != 0 && !settled_) return true;
   // What changes a record that has all that was told, has not been told.
   return was_received(event, clocks_) && (before == nullptr || !has_caught_up(before->record, last.clock));
+}
+
+/// A snapshot from before a failure lists the instance as UP, until this node finds or is told the failure again.
+bool ToldEvents::repeats_failure(const Last& last, const Event& event) const {
+  api::v1::Choices only_status;
+  only_status.add(api::v1::Aspect::status);
+  return !settled_ && last.has_failed && event.old_status == core::Status::up &&
+         event.new_status == core::Status::down && event.changed.bits() == only_status.bits();
 }
 
 bool ToldEvents::repeats_finding(const Last& last, const Event& event) const {

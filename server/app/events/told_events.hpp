@@ -50,6 +50,7 @@ class ToldEvents {
     std::optional<std::uint8_t> observed;  ///< the cause of the last event that no write has made, while it holds
     std::optional<std::uint64_t> drain;    ///< a hash of the drain, or 0 for none; empty if no event has told
     bool listed = false;
+    bool has_failed = false;  ///< it was last told as DOWN, in an earlier run
 
     void follow(const Event& event);
   };
@@ -58,6 +59,7 @@ class ToldEvents {
   bool was_received(const Event& event, const ClocksOfNodes& clocks) const;
   bool repeats_drain(const Last* last, const Event& event) const;
   bool repeats_write(const Last& last, const Event& event, Source source, const core::Entry* before);
+  bool repeats_failure(const Last& last, const Event& event) const;
   bool repeats_finding(const Last& last, const Event& event) const;
 
   boost::unordered_flat_map<std::uint64_t, Last> last_;  ///< by a hash of the subject; only remember() adds to it

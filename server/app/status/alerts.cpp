@@ -52,8 +52,8 @@ std::size_t count_preserved(const core::Node& node, const api::ServiceFilter& re
 /// Warnings and the details of faults are free texts, also from other releases, which may name any service.
 void keep_readable(AlertFacts& facts, const core::Node& node, const api::ServiceFilter& readable) {
   auto& [checks_time_out, mostly_silent, address_taken, suspected] = facts.troubled;
-  for (auto* names :
-       {&facts.services_only_preserved, &facts.services_empty, &checks_time_out, &mostly_silent, &address_taken})
+  for (auto* names : {&facts.services_only_preserved, &facts.services_empty, &facts.services_stopped, &checks_time_out,
+                      &mostly_silent, &address_taken})
     std::erase_if(*names, [&](const std::string& name) { return !readable.shows(name); });
   std::erase_if(facts.disrupted, [&](const api::v1::DisruptedService& one) { return !readable.shows(one.name); });
   std::erase_if(suspected, [&](const core::SuspectedInstance& one) { return !readable.shows(one.key.service); });
@@ -90,7 +90,7 @@ bool is_about_a_limit(const peer::Fault& fault) {
 
 Alerts::Alerts(boost::asio::io_context& loop, const NodeStatus& status, LoadSource load, const Snapshots* snapshots,
                RegistryLoop& registry, NoticeExchange& notices, Retirements& retirements, EventLog& events,
-               Attention& attention, Log& log)
+               Attention& attention, StoppedServices& stopped, Log& log)
     : status_(status),
       load_(std::move(load)),
       snapshots_(snapshots),
@@ -99,6 +99,7 @@ Alerts::Alerts(boost::asio::io_context& loop, const NodeStatus& status, LoadSour
       retirements_(retirements),
       events_(events),
       attention_(attention),
+      stopped_(stopped),
       log_(log),
       review_timer_(loop) {
   notices_.on_notices([this](const peer::Notices& received) { take_notices(received); });
@@ -137,10 +138,17 @@ OwnFacts Alerts::own_facts() const {
 void Alerts::review(bool retirements_changed) {
   const ClusterFacts facts = status_.cluster_facts(/*with_retired=*/true);
   retirements_.forget_old(facts.now_ms);
+  if (retirements_changed) {  // the list of retirements has less room
+    events_.empty_services().forget_if([this](const api::v1::GoneService& service) {
+      return retirements_.covers(peer::RetiredKind::service, service.name, service.since_ms);
+    });
+  }
+  events_.note_size(registry_.gauges());
   events_.history().outages().review(registry_.core(), facts.now_ms, [this](const auto& service, core::WallMs seen_ms) {
     return retirements_.covers(peer::RetiredKind::service, service, seen_ms);
   });
   events_.history().record_events_of_services();
+  stopped_.review(Clock::monotonic());
   RefusedRegistrations& refusals = registry_.refusals();
   refusals.forget_old(Clock::monotonic());
   for (const core::PeerView& peer : facts.peers)
@@ -216,9 +224,11 @@ std::string Alerts::document(const api::ServiceFilter& readable) {
       if (service.size > 0 && service.counts[static_cast<std::size_t>(core::Status::up)] == 0)
         facts.services_down.push_back(*service.name);
   facts.services_only_preserved = only_preserved_services(registry_.core());
-  facts.disrupted = events_.history().outages().services();
+  facts.disrupted = *events_.history().outages().services();
   facts.troubled = registry_.core().troubled_services();
-  for (api::v1::GoneService& service : status_.gone_services()) facts.services_empty.push_back(std::move(service.name));
+  for (api::v1::GoneService& service : status_.gone_services())
+    (stopped_.contains(service.name) ? facts.services_stopped : facts.services_empty)
+        .push_back(std::move(service.name));
   facts.notes.losses = events_.history().losses(facts.cluster.now_ms - loss_memory.count());
   std::erase_if(facts.notes.losses, [this](const Loss& loss) {
     return retirements_.covers(peer::RetiredKind::service, loss.service, loss.at_ms);

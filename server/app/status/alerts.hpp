@@ -13,6 +13,7 @@
 #include "server/app/status/missing_nodes.hpp"
 #include "server/app/status/node_status.hpp"
 #include "server/app/status/own_faults.hpp"
+#include "server/app/status/stopped_services.hpp"
 
 namespace muster::app {
 
@@ -23,7 +24,7 @@ class Alerts {
   /// The references must outlive this object. So must `snapshots`, which is null without a data directory.
   Alerts(boost::asio::io_context& loop, const NodeStatus& status, LoadSource load, const Snapshots* snapshots,
          RegistryLoop& registry, NoticeExchange& notices, Retirements& retirements, EventLog& events,
-         Attention& attention, Log& log);
+         Attention& attention, StoppedServices& stopped, Log& log);
   ~Alerts() { notices_.on_notices(nullptr); }
 
   /// Brings the alerts up to date now.
@@ -46,6 +47,7 @@ class Alerts {
   Retirements& retirements_;
   EventLog& events_;
   Attention& attention_;
+  StoppedServices& stopped_;
   Log& log_;
   MissingNodes missing_nodes_;
   OwnFaults own_faults_;

@@ -73,6 +73,9 @@ constexpr auto alert_rules = std::to_array<AlertRule>({
      "instances, and run `muster retire NAME`."},
     {"MusterServiceOnReserve", false, about_reserves,
      "See `muster why NAME`. The calls return when enough of its own instances work."},
+    {"MusterServiceStopped", false, "why-has-a-service-no-instance-up",
+     "It may have callers that no node sees. `muster why NAME` says who has stopped it. If it is gone for good, run "
+     "`muster retire NAME`."},
     {"MusterInstancesPreserved", false, "why-is-a-dead-instance-still-listed",
      "If they are dead, see `muster preservation list`, and release them."},
     {"MusterInstanceFlapping", false, "why-is-an-instance-flapping",
@@ -276,6 +279,9 @@ void add_service_alerts(const AlertFacts& facts, std::vector<Alert>& out) {
     add_reserve_alerts(facts.disrupted, out);
     add_flapping_alert(facts.flapping, out);
     add_drain_alert(facts, out);
+    if (!facts.services_stopped.empty())
+      out.push_back(
+          about_services("MusterServiceStopped", "All instances have deregistered in ", facts.services_stopped));
   }
   std::vector<std::string> names;
   for (const auto* services : {&facts.services_down, &facts.services_only_preserved, &facts.services_empty})

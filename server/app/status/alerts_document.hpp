@@ -30,7 +30,8 @@ struct AlertFacts {
   std::vector<std::string> services_only_suspected;  ///< every instance that is UP is in `troubled.suspected`
   std::vector<api::v1::DisruptedService> disrupted;
   core::TroubledServices troubled;
-  std::vector<std::string> services_empty;
+  std::vector<std::string> services_empty;  ///< unless they are stopped
+  std::vector<std::string> services_stopped;
   std::size_t preserved = 0;
   std::vector<FlappingInstance> flapping;
   std::vector<DrainedHost> drains;

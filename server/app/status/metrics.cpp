@@ -106,12 +106,21 @@ void add_instances(Families& out, const MetricsSnapshot& now) {
   }
   for (std::size_t age = 0; age < now.empty_services.size(); ++age)
     if (now.empty_services[age] != other_services) services.push_back({now.empty_services[age], 0, &none, age});
+  const std::size_t age_of_stopped = now.empty_services.size();  // they take no place from one that has failed
+  for (std::size_t age = age_of_stopped; const std::string& name : now.stopped_services)
+    if (name != other_services) services.push_back({name, 0, &none, age++});
   const std::size_t shown = std::min(now.services_max, services.size());
   choose_services(services, static_cast<std::ptrdiff_t>(shown));
   for (std::size_t i = 0; i < shown; ++i) add_statuses(out, services[i].name, *services[i].counts);
   for (std::size_t k = shown; k < services.size(); ++k)
     for (std::size_t i = 0; i < rest.size(); ++i) rest[i] += (*services[k].counts)[i];
   if (rest != none) add_statuses(out, other_services, rest);
+  services.resize(shown);
+  std::erase_if(services, [&](const CountedService& one) { return one.size > 0 || one.age < age_of_stopped; });
+  if (!services.empty())
+    out.begin("muster_service_stopped", "1 if its instances have deregistered, and no caller is seen.",
+              MetricType::Gauge);
+  for (const CountedService& one : services) out.add({{"service", one.name}}, 1);
 }
 
 void add_registry(Families& out, const MetricsSnapshot& now) {

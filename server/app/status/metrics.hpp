@@ -31,6 +31,7 @@ struct MetricsSnapshot {
   std::array<std::uint64_t, cause_count> changes{};  ///< the number of changes for each core::Cause
   core::ServicesViewPtr services;                    ///< never null
   std::vector<std::string> empty_services;           ///< those that have lost their last instance, the latest first
+  std::vector<std::string> stopped_services;         ///< further such services: see StoppedServices
   std::vector<std::string> only_preserved_services;  ///< see only_preserved_services()
   std::vector<std::string> failed_over_services, services_on_reserve;
   core::TroubledServices troubled;

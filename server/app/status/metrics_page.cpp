@@ -28,11 +28,12 @@ MetricsSnapshot MetricsPage::collect() {
   now.gauges = registry_.gauges();
   now.changes = events_.counts();
   now.services = registry_.services();
-  for (api::v1::GoneService& service : status_.gone_services()) now.empty_services.push_back(std::move(service.name));
+  for (api::v1::GoneService& service : status_.gone_services())
+    (stopped_.contains(service.name) ? now.stopped_services : now.empty_services).push_back(std::move(service.name));
   now.only_preserved_services = only_preserved_services(registry_.core());
-  for (api::v1::DisruptedService& service : events_.history().outages().services())
+  for (const api::v1::DisruptedService& service : *events_.history().outages().services())
     if (service.has_reserve_up)
-      (service.has_failed() ? now.failed_over_services : now.services_on_reserve).push_back(std::move(service.name));
+      (service.has_failed() ? now.failed_over_services : now.services_on_reserve).push_back(service.name);
   now.troubled = registry_.core().troubled_services();
   now.self_preservation = registry_.self_preservation();
   Load load = load_();

@@ -8,6 +8,7 @@
 #include "server/app/status/metrics.hpp"
 #include "server/app/status/missing_nodes.hpp"
 #include "server/app/status/node_status.hpp"
+#include "server/app/status/stopped_services.hpp"
 
 namespace muster::app {
 
@@ -17,7 +18,8 @@ class MetricsPage {
   /// The references must outlive this object.
   MetricsPage(const NodeStatus& status, LoadSource load, const config::Settings& settings, RegistryLoop& registry,
               const EventLog& events, const Cluster& cluster, const Credentials& credentials,
-              const Retirements& retirements, const MissingNodes& missing_nodes, Background& background)
+              const Retirements& retirements, const MissingNodes& missing_nodes, const StoppedServices& stopped,
+              Background& background)
       : status_(status),
         load_(std::move(load)),
         settings_(settings),
@@ -27,6 +29,7 @@ class MetricsPage {
         credentials_(credentials),
         retirements_(retirements),
         missing_nodes_(missing_nodes),
+        stopped_(stopped),
         background_(background) {}
 
   /// Calls `done` with the text, at once or later on the loop.
@@ -44,6 +47,7 @@ class MetricsPage {
   const Credentials& credentials_;
   const Retirements& retirements_;
   const MissingNodes& missing_nodes_;
+  const StoppedServices& stopped_;
   Background& background_;
 };
 

@@ -11,6 +11,7 @@ import { clock, count, now, number } from '../lib/text.js';
 import { labels, labelsOf } from '../parts/labels.js';
 import { card, note } from '../parts/layout.js';
 import { loadHistory } from './load.js';
+import { loadEvents } from './load_events.js';
 import { isFailure, tracksOf, versionsOf } from './spans.js';
 import { rangeChips, story } from './story.js';
 import { shareOf, SPAN_LOOKS, strip } from './strip.js';
@@ -97,11 +98,12 @@ function legend(rows) {
 
 /** Returns the view of the card. @param {Query} scope which instances the page is about @param {Place} place */
 export async function loadHistoryCard(scope, { query }) {
-  const [history, { instances, complete }] = await Promise.all([loadHistory(scope, query.range), loadInstances(scope)]);
-  const present = Math.max(now(), (history.events.at(-1)?.from ?? 0) + 1, history.since + 1);
+  const [history, past, { instances, complete }] =
+    await Promise.all([loadHistory(scope, query.range), loadEvents(scope, query.range), loadInstances(scope)]);
+  const present = Math.max(now(), (past.events.at(-1)?.from ?? 0) + 1, past.since + 1);
   const until = Math.min(present, Date.parse(query.until) || present);
-  const period = { from: Math.max(history.since, Date.parse(query.from) || 0), until, live: until === present };
-  const tracks = tracksOf(history, instances, complete, period);
+  const period = { from: Math.max(past.since, Date.parse(query.from) || 0), until, live: until === present };
+  const tracks = tracksOf(past, instances, complete, period);
   const { rows, footer } = pageOf(tracks, Number(query.strips));
   const sum = tracks.length > 1 && complete && totals(tracks, period);
   const row = (/** @type {Track} */ track, /** @type {number} */ index) => h('li.track', { key: track.key },

@@ -21,10 +21,3 @@ export function credible(gaps) {
     return { from, until, notable, isolated: gap.reason === 'isolated' };
   }).filter(({ until }) => !isAhead(until));
 }
-
-/** @param {TimedGap[]} gaps @param {number} time */
-export const liesIn = (gaps, time) => gaps.some(({ from, until }) => from <= time && time <= until);
-
-/** Whether a notable gap overlaps this period. @param {TimedGap[]} gaps @param {number} from @param {number} until */
-export const isInterrupted = (gaps, from, until) =>
-  gaps.some((gap) => gap.notable && gap.from <= until && gap.until >= from);

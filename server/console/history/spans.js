@@ -1,12 +1,11 @@
 // Works out from events, and from the present, in which state each instance was at each time.
 /** @import {Instance, Key} from '../lib/documents.js' */
 /** @import {TimedGap} from './gaps.js' */
-/** @import {History, TimedEvent} from './load.js' */
+/** @import {LoadedEvents, TimedEvent} from './load_events.js' */
 import { keyOf } from '../actions/targets.js';
 import { isReserve } from '../lib/own_instances.js';
 import { failureRemark, isRegisteredAnew, isUnexplained } from '../parts/events.js';
 import { doesNotRespond, stateOf } from '../parts/states.js';
-import { lastOf } from './bursts.js';
 import { credible } from './gaps.js';
 
 /**
@@ -18,7 +17,9 @@ import { credible } from './gaps.js';
  */
 
 const WORST_FIRST = ['down', 'lost', 'not_responding', 'late', 'preserved', 'unknown', 'drained', 'out_of_service',
-  'starting', 'absent', 'unrecorded', 'up'];
+  'idle_reserve', 'starting', 'absent', 'unrecorded', 'up'];
+/** @template T @param {T[]} list */
+const lastOf = (list) => list[list.length - 1];
 /** @param {{state: string}} span */
 const rankOf = ({ state }) => WORST_FIRST.indexOf(state);
 /** @param {{state: string}} span */
@@ -32,8 +33,11 @@ function changesOf(events, present, gaps) {
   const first = (/** @type {string[]} */ ...causes) => events.find(({ cause }) => causes.includes(cause))?.cause;
   let drained = (first('drained', 'undrained') ?? (present?.override && 'undrained')) === 'undrained';
   let silent = first('check_failing', 'check_passing') === 'check_passing';
-  const stateAt = (/** @type {string | null | undefined} */ status) => (status === 'UP' && silent ? 'not_responding'
-    : status === 'OUT_OF_SERVICE' && drained ? 'drained' : status?.toLowerCase());
+  const mayBeIdle = present ? isReserve(present) && present.reported_status !== 'OUT_OF_SERVICE' : events[0].reserve;
+  const stateAt = (/** @type {string | null | undefined} */ status) => {
+    if (status === 'OUT_OF_SERVICE' && (drained || mayBeIdle)) return drained ? 'drained' : 'idle_reserve';
+    return status === 'UP' && silent ? 'not_responding' : status?.toLowerCase();
+  };
   let status = events.length > 0 ? events[0].old_status : present?.status;
   /** @type {Change[]} */
   const changes = [{ from: 0, state: events.length > 0 ? stateAt(status) ?? 'absent' : 'unrecorded' }];
@@ -87,7 +91,7 @@ function spansOf(changes, gaps, period) {
 
 /** One track for each instance that was registered in the period. Those that left first come first, and then those
  * that came first, so a deployment looks like stairs, and the instances of a lost host are neighbours.
- * @param {History} history @param {Instance[]} instances @param {boolean} complete whether these are all
+ * @param {LoadedEvents} history @param {Instance[]} instances @param {boolean} complete whether these are all
  * @param {Period} period @returns {Track[]} */
 export function tracksOf(history, instances, complete, period) {
   const gaps = credible(history.gaps);

@@ -1,7 +1,6 @@
 // Lists episodes, and says how far they reach back.
 /** @import {Tone} from '../parts/layout.js' */
-/** @import {Episode} from './bursts.js' */
-/** @import {History} from './load.js' */
+/** @import {History, Line} from './load.js' */
 import { h } from '../lib/dom.js';
 import { changed, here, href } from '../lib/place.js';
 import { session } from '../lib/session.js';
@@ -9,19 +8,14 @@ import { clock, count, now, stopped } from '../lib/text.js';
 import { UNREADABLE } from '../parts/events.js';
 import { icon } from '../parts/icons.js';
 import { link, note, outsideLink } from '../parts/layout.js';
-import { isOutage } from './bursts.js';
-import { isUnplanned } from './downtime.js';
 import { credible } from './gaps.js';
 import { RANGES } from './load.js';
-import { mostNotable } from './summary.js';
 
-const ROWS = 20;
-const ROWS_MAX = 500;
 const GAPS = 3;
 const OTHER_NODES = 2;
 const MARGIN_MIN_MS = 60_000; // around an episode, where a link leads to its strips
 /** Other texts begin with a name, which keeps its case. */
-const FIRST_WORD = /^(?:it|back|version|(?:its|the) own|(?:crashing|failing) since) /;
+const FIRST_WORD = /^(?:it|all|back|version|(?:its|the) own|(?:crashing|failing) since) /;
 
 /** @type {Record<string, [Tone, string]>} tone and icon of the kinds that are not routine */
 const KINDS = {
@@ -30,23 +24,28 @@ const KINDS = {
   'failures on host': ['bad', 'host'], late: ['warn', 'late'], 'preservation began': ['warn', 'preserved'],
   'node lost': ['warn', 'unreachable'], 'node shut down': ['paused', 'gone'], 'rolling restart': ['paused', 'changed'],
   'node restarted': ['warn', 'changed'], removed: ['quiet', 'removed'], restore: ['warn', 'changed'],
+  stopped: ['quiet', 'removed'],
   deployment: ['paused', 'starting'], 'registered anew': ['paused', 'starting'], drained: ['paused', 'paused'],
 };
 
 /** @param {string} text */
 const capitalized = (text) => text[0].toUpperCase() + text.slice(1);
 
-/** @param {Episode} episode @param {string} range */
-function entry({ from, until, kind, subject, text, path, problem, broken, open, downtime }, range) {
+/** Whether it is an outage, or a failover that needs attention. @param {Line} line */
+const isOutage = (line) => line.problem && 'open' in line;
+
+/** @param {Line} line @param {string} range */
+function entry(line, range) {
+  const { kind, subject, text, service, host, problem, broken, open: lasts } = line;
+  const [from, until] = [Date.parse(line.from), Date.parse(line.until)];
   const [usual, shape] = KINDS[kind] ?? ['quiet', kind === 'deregistered' ? 'removed' : 'added'];
-  let tone = broken ? 'bad' : problem && usual === 'paused' ? 'warn' : usual;
-  if (downtime && tone === 'bad' && !(downtime.outages > 0 && isUnplanned(downtime))) tone = 'warn';
-  const lasts = downtime && open;
+  const tone = broken ? 'bad' : line.failure === false || (problem && usual === 'paused') ? 'warn' : usual;
   const margin = Math.max(MARGIN_MIN_MS, (until - from) / 4);
   const [start, end] = [from - margin, (lasts ? now() : until) + margin].map((time) => new Date(time).toISOString());
-  const target = path.length === 0
-    ? href(['events'], { since: start, until: end })
-    : href(path, path.length > 1 ? { range, from: start, until: end } : {});
+  const page = service ? ['services', service] : host && ['hosts', host];
+  const target = page ? href(page, { range, from: start, until: end })
+    : line.about === 'registry' && kind !== 'preservation began' ? href(['nodes'])
+      : href(['events'], { since: start, until: end });
   const key = `${from} ${kind} ${subject} ${problem}`;
   return h(`li.${tone}`, { key },
     h('time', null, clock(from)),
@@ -56,13 +55,13 @@ function entry({ from, until, kind, subject, text, path, problem, broken, open, 
         link(target, subject),
         (lasts || until - from >= 1000) &&
           h('span.port', null, lasts ? ' · ongoing' : ` · ${clock(from)} to ${clock(until)}`)),
-      h('p.why', { class: downtime && problem && 'outage' }, stopped(text.replace(FIRST_WORD, capitalized)))));
+      h('p.why', { class: isOutage(line) && 'outage' }, stopped(text.replace(FIRST_WORD, capitalized)))));
 }
 
-/** @param {Episode} line */
+/** @param {Line} line */
 const groupOf = (line) => (isOutage(line) ? 'Outages and failovers' : line.problem ? 'Problems' : 'Routine');
 
-/** @param {Episode[]} lines of a summary, in which those of a group are together @param {string} range */
+/** @param {Line[]} lines of a summary, in which those of a group are together @param {string} range */
 function labelledGroups(lines, range) {
   return [...new Set(lines.map(groupOf))].map((label) => [h('h3', { key: label }, label),
     h('ol', { key: `list ${label}` }, lines.filter((one) => groupOf(one) === label).map((one) => entry(one, range)))]);
@@ -78,8 +77,8 @@ export function rangeChips({ range }) {
 }
 
 /** The console may ask only the node that serves it, so it cannot fill a gap itself. @param {History} history */
-function gapsSentence({ gaps, since }) {
-  const notable = credible(gaps).filter((gap) => gap.notable && gap.until > since);
+function gapsSentence({ gaps }) {
+  const notable = credible(gaps).filter((gap) => gap.notable);
   const timesOf = (/** @type {boolean} */ isolated) => {
     const own = notable.filter((gap) => gap.isolated === isolated);
     return own.slice(-GAPS).map(({ from, until }) => `from ${clock(from)} to ${clock(Math.ceil(until / 1000) * 1000)}`)
@@ -95,28 +94,25 @@ function gapsSentence({ gaps, since }) {
 /** The summary, with problems first. On request, it shows only problems, or each episode in the order of time.
  * @param {History} history */
 export function story(history) {
-  const { episodes, summary, range, since, partial, previous } = history;
-  const view = here().query.episodes;
-  const problems = summary.filter(({ problem }) => problem);
-  const offered = view === 'all' ? episodes : view === 'problems' ? problems : summary;
-  const shown = mostNotable(offered, offered === summary ? ROWS : ROWS_MAX);
-  const moreProblems = problems.length - shown.filter(({ problem }) => problem).length;
+  const { totals, range, view, shortfall, refusal } = history;
+  if (refusal) return note(refusal);
+  const shown = view === 'all' ? history.episodes : history.summary;
+  const moreProblems = totals.problems - shown.filter(({ problem }) => problem).length;
+  const leftOut = (view === 'all' ? totals.episodes : totals.summary) - shown.length;
   const offer = (/** @type {string | null} */ other, /** @type {string} */ text) =>
     [link(changed({ episodes: other }), text), '. '];
   const gaps = gapsSentence(history);
-  const hidesReserves = !history.withReserves && history.events.some(({ reserve }) => reserve);
   const nothing = view === 'problems' ? 'No problem is recorded'
-    : gaps || previous ? 'Nothing is recorded'
-      : hidesReserves ? 'No own instance has come, failed or left' : 'Nothing has come, failed or left';
+    : gaps || history.partial ? 'Nothing is recorded'
+      : history.reserves_left_out ? 'No own instance has come, failed or left' : 'Nothing has come, failed or left';
   return [
     shown.length > 0 && h('div.story', null,
       view === 'all' ? h('ol', null, shown.map((one) => entry(one, range))) : labelledGroups(shown, range)),
-    note(offered === summary
-      ? [moreProblems > 0 && offer('problems', `Show ${count(moreProblems, 'more problem')}`),
-        shown.length < episodes.length && offer('all', `Show all ${count(episodes.length, 'episode')}`)]
-      : [shown.length < offered.length && `${count(offered.length - shown.length, 'episode')} left out. `,
-        offer(null, 'Show the summary')],
-    shown.length > 0 ? 'This is what has happened' : nothing, ` since ${clock(since)}. `,
-    partial ? UNREADABLE : previous && 'The page Events has older ones.', ' ', gaps),
+    note(view === 'all' || view === 'problems'
+      ? [leftOut > 0 && `${count(leftOut, 'episode')} left out. `, offer(null, 'Show the summary')]
+      : [moreProblems > 0 && offer('problems', `Show ${count(moreProblems, 'more problem')}`),
+        shown.length < totals.episodes && offer('all', `Show all ${count(totals.episodes, 'episode')}`)],
+    shown.length > 0 ? 'This is what has happened' : nothing, ` since ${clock(Date.parse(history.since))}. `,
+    history.partial ? UNREADABLE : shortfall === 'too_many' && 'The page Events has older ones.', ' ', gaps),
   ];
 }

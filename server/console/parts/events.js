@@ -40,10 +40,10 @@ export const CAUSES = {
   failover_ended: ['good', 'changed', 'Failback'],
 };
 
-export const OUTAGE_CAUSES = ['outage_began', 'outage_ended', 'failover_began', 'failover_ended'];
+const OUTAGE_CAUSES = ['outage_began', 'outage_ended', 'failover_began', 'failover_ended'];
 
 /** Whether an outage or a failover of a service begins or ends with it. @param {RegistryEvent} event */
-export const isOutageEvent = ({ cause }) => OUTAGE_CAUSES.includes(cause);
+const isOutageEvent = ({ cause }) => OUTAGE_CAUSES.includes(cause);
 
 /** Also asks for the events that a node sends only on request.
  * @param {import('../lib/place.js').Query} query @returns {Promise<EventPage>} */
@@ -53,15 +53,7 @@ export const readEvents = (query) => read('events', { ...query, absent: 'true', 
 export const UNREADABLE = 'The node cannot read its stored events at the moment, so older ones are missing.';
 
 /** Whether the nodes have seen the process of an instance end. @param {RegistryEvent} event */
-export const isCrash = ({ finding }) => finding === 'crashed';
-
-/** Whether callers get an instance although it shows no sign of life. @param {RegistryEvent} event */
-const failsOpen = ({ cause, finding, old_status: before, new_status: after }) =>
-  cause === 'check_failing' || (finding === 'no_response' && before === 'DOWN' && after === 'UP');
-
-/** @param {RegistryEvent} event */
-export const recovers = (event) =>
-  event.cause === 'check_passing' || (event.new_status === 'UP' && event.old_status !== 'UP' && !failsOpen(event));
+const isCrash = ({ finding }) => finding === 'crashed';
 
 /** Whether it has left for an unknown cause: while the node was away, or for one of a later release.
  * @param {RegistryEvent} event */
@@ -79,6 +71,8 @@ export const failureRemark = ({ remark }) => remark ?? '';
 export function lookOfEvent(event) {
   if (isCrash(event)) return ['bad', 'unreachable', 'Crashed'];
   if (isUnexplained(event) && ['expired', 'unknown'].includes(event.cause)) return ['quiet', 'removed', 'Removed'];
+  if (event.cause === 'drained' && event.new_status === 'UP') return ['good', 'up', 'Put in service'];
+  if (event.cause === 'undrained' && event.old_status === 'UP') return ['quiet', 'changed', 'Override ended'];
   if (event.finding === 'reserve_lost') return ['bad', 'down', 'Reserve lost'];
   if (event.cause === 'failover_ended' && event.finding === 'no_own') return ['good', 'added', 'First own instance'];
   if (event.cause === 'outage_began' && event.began_at) return ['bad', 'down', 'Outage goes on'];

@@ -21,8 +21,8 @@ import { lookOf, patienceSentence, whySentences } from './states.js';
 
 const ROWS = 6; // of each kind; a link leads to the rest
 const HOSTS = 3;
-const ALERTS_OF_SERVICES =
-  ['MusterChecksTimeOut', 'MusterServiceMostlySilent', 'MusterServiceFailedOver', 'MusterServiceOnReserve'];
+const ALERTS_OF_SERVICES = ['MusterChecksTimeOut', 'MusterServiceMostlySilent', 'MusterServiceFailedOver',
+  'MusterServiceOnReserve', 'MusterServiceStopped'];
 
 /** @typedef {Item & {service?: string, host?: string | null, whole?: boolean, out?: boolean, served?: boolean,
  *   down?: boolean, preserves?: boolean, flaps?: boolean, forgotten?: boolean}} Problem `whole`: it is about a whole

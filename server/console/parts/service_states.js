@@ -35,6 +35,7 @@ export function outagePhrase(service) {
   if (state === 'failed_over') return `has failed over to ${service.failover?.served_by || 'its reserve'}`;
   if (state === 'not_responding') return 'is not responding';
   if (state === 'on_reserve') return 'is on reserve';
+  if (state === 'ended' && service.outage?.cause === 'deregistered') return 'is stopped';
   return service.statuses.UP ? 'has no instance that renews' : 'has no instance UP';
 }
 

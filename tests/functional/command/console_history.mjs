@@ -5,16 +5,17 @@ import { createInterface } from 'node:readline';
 const POLLS = 8;
 globalThis.location = { href: 'http://127.0.0.1/ui/', hash: '' };
 const from = (name) => import(`${process.argv[2]}/${name}.js`);
-const [{ root }, { textOf }, { session }, { loadHistory }, { tracksOf, versionsOf }, { story }] = await Promise.all(
-  ['lib/api', 'lib/dom', 'lib/session', 'history/load', 'history/spans', 'history/story'].map(from));
+const [{ root }, { textOf }, { session }, { loadHistory }, { loadEvents }, { tracksOf, versionsOf }, { story }] =
+  await Promise.all(['lib/api', 'lib/dom', 'lib/session', 'history/load', 'history/load_events', 'history/spans',
+    'history/story'].map(from));
 
 for await (const url of createInterface({ input: process.stdin })) {
   root.href = url;
   session.who = { visit: (session.who?.visit ?? 0) + 1 }; // another user starts without events
-  let history;
-  for (let polls = 0; polls < POLLS && (!history || history.previous); ++polls) history = await loadHistory({}, 'day');
-  const tracks = tracksOf(history, [], false, { from: history.since, until: Date.now() });
+  let past;
+  for (let polls = 0; polls < POLLS && (!past || past.previous); ++polls) past = await loadEvents({}, 'day');
+  const tracks = tracksOf(past, [], false, { from: past.since, until: Date.now() });
   const strips = Object.fromEntries(tracks.map((track) =>
     [track.id, { versions: versionsOf(track), states: track.spans.map(({ state }) => state) }]));
-  console.log(JSON.stringify({ ...history, strips, text: textOf(story(history)) }));
+  console.log(JSON.stringify({ strips, text: textOf(story(await loadHistory({}, 'day'))) }));
 }

@@ -186,6 +186,9 @@ class OneNode(unittest.TestCase):
                          [[], 0, False, kept_since])
         self.assertEqual(partial("limit=9")["previous"], 998)
         self.assertIsNone(partial("before=998")["previous"], "a reader of 0.5.0 would never end")
+        history = node.get("/v1/history").json()
+        self.assertEqual((history["shortfall"], history["partial"], history["totals"]["events"]),
+                         ("unreadable", True, 3))
         disk.repair()
         self.assertEqual(len(page(node, "before=998")["events"]), 997)
 

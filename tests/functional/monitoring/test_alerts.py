@@ -161,7 +161,7 @@ class Incidents(AlertTest):
         self.assertRegex(self.muster("why", "mail").stdout, "Instance +mail worst")
         for name in ("worst", "well"):
             self.node.delete(path("mail", name))
-        why, retire, history = re.findall("`muster (.*?)`", self.says(self.node, "No instance is UP in mail"))
+        why, retire, history = re.findall("`muster (.*?)`", self.says(self.node, "have deregistered in mail"))
         self.assertRegex(self.muster(*why.split()).stdout, "(?s)mail well.*deregistered")
         self.assertRegex(self.muster(history).stdout, "deregistered +mail")
         self.muster(*retire.split())
@@ -192,14 +192,14 @@ class Retiring(AlertTest):
         for _ in range(2):
             register(nodes[0], "dev@@shop@@old", "o1")
             nodes[0].delete(path("dev@@shop@@old", "o1") + "?w=2")
-            self.says(nodes[1], "No instance is UP in dev/shop/old")
+            self.says(nodes[1], "All instances have deregistered in dev/shop/old")
             self.muster("retire", "dev/shop/old")
             for node in nodes:
-                self.says(node, absent=["MusterServiceDown", "ended"])
+                self.says(node, absent=["MusterService", "ended"])
                 self.assertNotIn("@@old", node.get("/metrics").text)
         nodes[1].stop()
         nodes[1].restart()
-        self.says(nodes[1], "2 of 2 ready", absent=["MusterServiceDown"])
+        self.says(nodes[1], "2 of 2 ready", absent=["MusterService"])
 
     def test_a_single_node_keeps_a_retirement_when_it_restarts(self):
         # The result must not depend on the snapshot's modification time. That time is too early if the file system
@@ -218,7 +218,7 @@ class Retiring(AlertTest):
                 for file in Path(node.data_dir).glob("snapshot-*"):
                     os.utime(file, (file.stat().st_mtime + file_time_error_s,) * 2)
                 node.restart()
-                self.says(node, "No instance is UP in returned, missed", absent=["old"])
+                self.says(node, "All instances have deregistered in returned, missed", absent=["old"])
 
     def test_a_service_that_only_a_peer_remembers(self):
         nodes = self.enterContext(cluster.Cluster(2, config="[limits]\ntombstones = 1\n"))
@@ -229,9 +229,9 @@ class Retiring(AlertTest):
         self.soon(lambda: self.assertIn("muster_tombstones 1", nodes[0].get("/metrics").text))
         nodes[1].stop()
         nodes[1].restart(wipe=True)
-        self.says(nodes[1], "No instance is UP in old")
+        self.says(nodes[1], "All instances have deregistered in old")
         self.muster("retire", "old", "--nodes", url(nodes[1]))
-        self.says(nodes[0], absent=["MusterServiceDown"])
+        self.says(nodes[0], absent=["MusterService"])
 
     def test_a_node_once_it_is_stopped_and_not_listed(self):
         nodes = self.enterContext(alert_scenes.ShrinkingCluster(3))

@@ -148,6 +148,8 @@ class WithNodes(unittest.TestCase):
             (healthy().set("muster_peer_differing_records", 3).set("muster_peer_equal", 0), "RegistriesDiffer"),
             (healthy().set("muster_peer_differing_settings", 1), "SettingsDiffer"),
             (healthy().set("muster_instances", 0), "ServiceDown"),
+            (healthy().set('muster_instances.*"n0".*"orders"', 0).set('muster_instances.*"n[12]".*"orders"', "stale")
+             .mark_service("stopped"), "ServiceStopped"),
             (healthy().mark_service("checks_time_out"), "ChecksTimeOut"),
             (healthy().mark_service("failed_over"), "ServiceFailedOver"),
             (healthy().mark_service("on_reserve"), "ServiceOnReserve"),

@@ -153,7 +153,7 @@ class Alerts(musterd.DaemonTest):
         down, gone, ended, well = (f"/v1/services/{name}/instances/a" for name in ("down", "gone", "ended", "well"))
 
         def expect_alerts(*services):
-            samples = re.findall(r"^(muster_instances\{.*\}|muster_ready) (\d+)$", self.daemon.get("/metrics").raw.decode(), re.MULTILINE)
+            samples = re.findall(r"^(muster_(?:instances|service_stopped)\{.*\}|muster_ready) (\d+)$", self.daemon.get("/metrics").raw.decode(), re.MULTILINE)
             rules = {"groups": [{"name": "muster", "rules": [{"alert": "NoneUp", "expr": rule, "for": "1m"}]}]}
             test = {"input_series": [{"series": series, "values": f"{value}+0x3"} for series, value in samples], "interval": "1m",
                     "alert_rule_test": [{"eval_time": "2m", "alertname": "NoneUp",
@@ -170,7 +170,7 @@ class Alerts(musterd.DaemonTest):
         self.daemon.delete(ended)
         self.expect(self.daemon.put(gone, {"lease": {"interval_s": 1, "duration_s": 2}}), 201)
         musterd.eventually(20, lambda: self.expect(self.daemon.get(gone), 404), "the lease's end")
-        expect_alerts("down", "ended", "gone")
+        expect_alerts("down", "gone")
         for path in (ended, gone):
             self.expect(self.daemon.put(path, {}), 201)
         expect_alerts("down")

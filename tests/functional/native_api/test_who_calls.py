@@ -182,7 +182,7 @@ class OneNode(CallsTest):
         self.watch("shop", "ordres", "orders")
         self.expect_unknown([("ordres", "orders", ["shop"])])
         why = self.muster("why", "db").stdout
-        self.assertRegex(why, r"\nAffects +a\S+b, orders; perhaps mail \(a guess by address\)\n")
+        self.assertRegex(why, r"\nCalled by +a\S+b, orders; perhaps mail \(a guess by address\)\n")
         self.assertNotIn("\u202e", why)
         self.assertRegex(self.muster("status").stdout, r"The failure of db affects a\S+b, orders; perhaps mail")
         self.assertRegex(why, r"\nNot seen +Eureka clients without the starter, DNS clients")
@@ -199,7 +199,7 @@ class OneNode(CallsTest):
         register(self.node, "db", "spare", lease={"interval_s": 600, "duration_s": 9000},
                  metadata={"muster-reserve": "true"})
         self.watch("orders", "db")
-        self.soon(lambda: self.assertRegex(self.muster("why", "db").stdout, r"\nAffects +orders\n"))
+        self.soon(lambda: self.assertRegex(self.muster("why", "db").stdout, r"\nCalled by +orders\n"))
         self.node.delete(path("db", "a"))
         self.assertRegex(self.muster("why", "db").stdout, r"\nCalled by +orders\n")
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <set>
+#include <span>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -36,11 +38,6 @@ void write_state_counts(JsonWriter& out, const Counts& counts) {
   if (counts.reserves_idle + counts.reserves_in_use == 0) return;
   out.key("reserves").open_object().count("idle", counts.reserves_idle).count("in_use", counts.reserves_in_use);
   out.close_object();
-}
-
-std::size_t rank_of(const ServiceRow& service, PageOrder order = PageOrder::services) {
-  return order == PageOrder::service_states ? static_cast<std::size_t>(service.state())
-                                            : static_cast<std::size_t>(service.health());
 }
 
 std::string_view state_name(const ServiceRow& service) {
@@ -105,20 +102,6 @@ std::string service_text(const ServiceRow& service, const ServiceMatches* matche
   }
   out.close_object();
   return text;
-}
-
-/// Returns the services that pass, ordered by health or state, and then by name.
-std::vector<const ServiceRow*> worst_first(const std::vector<ServiceRow>& services, const PageQuery& query) {
-  std::array<std::vector<const ServiceRow*>, service_states.size()> by_rank;
-  for (const ServiceRow& service : services) {
-    const auto is_in_name = [&](const std::string& word) { return service.name.find(word) != std::string_view::npos; };
-    if (query.health.passes(service.health()) && query.states.passes(service.state()) &&
-        std::all_of(query.words.begin(), query.words.end(), is_in_name))
-      by_rank[rank_of(service, query.order)].push_back(&service);
-  }
-  std::vector<const ServiceRow*> out;
-  for (const auto& rows : by_rank) out.insert(out.end(), rows.begin(), rows.end());
-  return out;
 }
 
 /// Writes the service that was probably meant, if there is one. Precondition: the search has found nothing.
@@ -248,27 +231,36 @@ Page summary_page(const RegistryMoment& moment, core::WallMs certificate_expiry_
   return page;
 }
 
-Page services_page(const RegistryMoment& moment, const PageQuery& query) {
-  const std::vector<ServiceRow> services = count_services(moment);
-  const std::vector<const ServiceRow*> rows = worst_first(services, query);
-  auto row = std::partition_point(rows.begin(), rows.end(), [&](const ServiceRow* service) {
-    return std::pair(rank_of(*service, query.order), service->name) <=
-           std::pair(query.after.rank, std::string_view(query.after.service));
+Page services_page(const RegistryMoment& moment, const PageQuery& query, ServiceOrder& order) {
+  constexpr std::ptrdiff_t counted_at_once = 200;
+  const RankedServices rows = order.of(moment, query);
+  const auto first = std::ranges::partition_point(*rows, [&](const RankedService& service) {
+    return std::tie(service.rank, service.name) <= std::tie(query.after.rank, query.after.service);
   });
+  const auto end = first + std::min(rows->end() - first, static_cast<std::ptrdiff_t>(query.limit));
   Page page;
   JsonWriter out(page.body);
-  out.open_object().count("total", rows.size()).key("services").open_array();
-  const ServiceRow* last = nullptr;
-  for (std::size_t written = 0; row != rows.end() && written < query.limit; ++row, ++written) {
-    const std::string text = service_text(**row, nullptr, query.details ? &moment : nullptr);
-    if (last != nullptr && page.body.size() + text.size() > page_bytes_max) break;
+  out.open_object().count("total", rows->size()).key("services").open_array();
+  std::vector<ServiceRow> counted;
+  auto row = first;
+  for (; row != end; ++row) {
+    if ((row - first) % counted_at_once == 0) {
+      std::set<std::string_view> names;
+      for (const RankedService& one : std::span(row, std::min(end - row, counted_at_once) + row))
+        names.insert(one.name);
+      counted = count_services(moment, names);
+    }
+    const ServiceRow* const service = find_service(counted, row->name);
+    if (service == nullptr) continue;
+    const std::string text = service_text(*service, nullptr, query.details ? &moment : nullptr);
+    if (row != first && page.body.size() + text.size() > page_bytes_max) break;
     out.raw(text);
-    last = *row;
   }
-  const bool has_more = last != nullptr && row != rows.end();
-  out.close_array().text_or_null("next",
-                                 has_more ? cursor_text(query.order, rank_of(*last, query.order), last->name, {}) : "");
-  if (rows.empty() && query.words.size() == 1) suggest_service(out, services, query.words.front());
+  std::string next;
+  if (row != first && row != rows->end()) next = cursor_text(query.order, row[-1].rank, row[-1].name, {});
+  out.close_array().text_or_null("next", next);
+  if (next.empty()) order.forget(rows);
+  if (rows->empty() && query.words.size() == 1) suggest_service(out, count_services(moment), query.words.front());
   out.close_object();
   return page;
 }

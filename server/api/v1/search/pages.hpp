@@ -3,6 +3,7 @@
 #include <string>
 
 #include "server/api/v1/search/page_query.hpp"
+#include "server/api/v1/search/service_order.hpp"
 #include "server/api/v1/search/service_rows.hpp"
 
 // Writes the summary and the pages as JSON. They have nothing that changes at a renewal, or with rows that they neither
@@ -16,7 +17,7 @@ struct Page {
 
 /// `certificate_expiry_ms` is 0 without TLS.
 Page summary_page(const RegistryMoment& moment, core::WallMs certificate_expiry_ms);
-Page services_page(const RegistryMoment& moment, const PageQuery& query);
+Page services_page(const RegistryMoment& moment, const PageQuery& query, ServiceOrder& order);
 Page hosts_page(const RegistryMoment& moment, const PageQuery& query);
 Page instances_page(const RegistryMoment& moment, const InstanceQuery& query);
 

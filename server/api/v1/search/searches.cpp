@@ -4,6 +4,7 @@
 #include <array>
 #include <memory>
 #include <string>
+#include <tuple>
 
 #include <boost/container_hash/hash.hpp>
 
@@ -24,10 +25,7 @@ std::uint64_t hash_of_moment(const RegistryMoment& moment) {
   for (const core::LeasedSegment& leased : moment.segments) add(leased.marks.get());
   for (const GoneService& gone : moment.gone) add(gone.name, gone.since_ms, gone.cancelled);
   for (const FlappingService& service : moment.flapping) add(service.name, service.instances);
-  for (const DisruptedService& service : moment.disrupted) {
-    add(service.name, service.failover ? service.failover->since_ms : 0);
-    if (service.outage) add(service.outage->since_ms, service.outage->cause);
-  }
+  add(moment.disrupted.get());
   for (const auto& known : moment.nodes.all()) add(known.node, known.address);
   for (const AbsentInstance& absent : moment.absent) add(absent.last.get(), absent.orphaned.override_.get());
   return hash;
@@ -43,6 +41,7 @@ RegistryMoment readable_part(RegistryMoment moment, const ServiceFilter& readabl
 struct EncodedPage : JsonList {
   EncodedPage(Page page, bool compresses, const RegistryMoment& moment) : JsonList(std::move(page.body), compresses) {
     warning = std::move(page.warning);
+    hashed.emplace_back(moment.disrupted);
     for (const core::LeasedSegment& leased : moment.segments) hashed.emplace_back(leased.marks);
     for (const AbsentInstance& absent : moment.absent)
       hashed.insert(hashed.end(), {absent.last, absent.orphaned.override_});
@@ -63,7 +62,9 @@ void Searches::services(const ExchangePtr& exchange) {
   PageQuery query;
   if (const auto problem = read_services_query(exchange->target.query, query))
     return exchange->respond(problem_response(*problem));
-  add({exchange, [query](const RegistryMoment& moment) { return services_page(moment, query); }});
+  if (!service_order_) service_order_ = std::make_shared<ServiceOrder>();
+  add({exchange,
+       [query, order = service_order_](const RegistryMoment& moment) { return services_page(moment, query, *order); }});
 }
 
 void Searches::instances(const ExchangePtr& exchange) {
@@ -99,9 +100,12 @@ void Searches::add(const Search& search) {
   moment.disrupted = disrupted_services_();
   if (search.needs_absent)
     for (core::OrphanedOverride& one : node.orphaned_overrides()) moment.absent.push_back({node.ended(one.key), one});
-  const ListState state{registry_.registry(), {hash_of_moment(moment)}};
+  const core::RegistryViewPtr view = registry_.registry();
+  const std::uint64_t hash = hash_of_moment(moment);
+  const ListState state{view, {hash}};
   const bool compresses = accepts_gzip(search.exchange->request);
   const ServiceFilter& readable = search.exchange->request.readable();
+  moment.identity = boost::hash_value(std::tuple(view->revision, hash, std::string_view(readable.key())));
   const auto prepare = [&] {
     auto encode = [write = search.write, compresses, readable, of = std::move(moment)](const ListPtr&) {
       return std::make_shared<const EncodedPage>(readable.shows_all() ? write(of) : write(readable_part(of, readable)),

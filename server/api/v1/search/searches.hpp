@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <utility>
 
 #include "server/api/common/background.hpp"
@@ -14,6 +15,7 @@ namespace muster::api::v1 {
 
 struct Page;
 struct RegistryMoment;
+class ServiceOrder;
 
 /// Responds to requests for the summary and for pages. The loop only collects the segments of the registry; the
 /// background reads them. Equal requests share a page until the registry changes.
@@ -49,6 +51,7 @@ class Searches {
   GoneServices gone_services_;
   FlappingServices flapping_services_;
   DisruptedServices disrupted_services_;
+  std::shared_ptr<ServiceOrder> service_order_;  ///< shared with the jobs; null until one needs it
 };
 
 }  // namespace muster::api::v1

@@ -50,8 +50,14 @@ void complete_rows(const RegistryMoment& moment, std::vector<ServiceRow>& servic
   };
   for (const FlappingService& service : moment.flapping)
     if (ServiceRow* row = row_of(service.name)) row->flapping = service.instances;
-  for (const DisruptedService& service : moment.disrupted)
-    if (ServiceRow* row = row_of(service.name)) row->disruption = &service;
+  if (!moment.disrupted) return;
+  auto next = moment.disrupted->begin();
+  const auto end = moment.disrupted->end();
+  for (ServiceRow& row : services) {
+    if (next != end && next->name < row.name)
+      next = std::ranges::lower_bound(next, end, row.name, std::less(), &DisruptedService::name);
+    if (next != end && next->name == row.name) row.disruption = &*next++;
+  }
 }
 
 }  // namespace

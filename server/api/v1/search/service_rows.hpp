@@ -47,7 +47,8 @@ struct RegistryMoment {
   bool isolated = false;
   std::vector<AbsentInstance> absent = {};     ///< only for searches by host
   std::vector<FlappingService> flapping = {};  ///< ordered by name
-  std::vector<DisruptedService> disrupted = {};
+  DisruptedList disrupted = {};
+  std::uint64_t identity = 0;  ///< a hash, which differs for another moment or another reader's part of it
 };
 
 struct ServiceRow {

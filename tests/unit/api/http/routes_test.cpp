@@ -109,6 +109,7 @@ TEST_CASE("every route of the native API and the operations API has the role tha
             "operate GET /v1/snapshot",
             "operate DELETE /v1/data-wait",
             "read GET /v1/events",
+            "read GET /v1/history",
             "read GET /v1/watchers",
             "read GET /v1/calls",
         });

@@ -33,20 +33,20 @@ TEST_CASE_METHOD(AdoptedOutages, "an outage is passed on to peers, and ends a da
   review(22 * hour_ms);
   const auto evicted = static_cast<std::uint8_t>(core::OutageCause::evicted);
   CHECK(outages.notices(node, start_ms) == std::vector<peer::OutageNotice>{{"shop", hour_ms, hour_ms, evicted, true}});
-  CHECK(outages.services().at(0).has_failed());
+  CHECK(outages.services()->at(0).has_failed());
   CHECK(std::exchange(told, {}) == decltype(told){{"shop", Finding::evicted}});
   review(23 * hour_ms);
-  CHECK(outages.services().empty());
+  CHECK(outages.services()->empty());
   CHECK(told == decltype(told){{"shop", Finding::forgotten}});
 }
 
 TEST_CASE_METHOD(AdoptedOutages, "of too many outages, those of services that were ended on purpose are forgotten") {
   adopt("failed", core::OutageCause::failed, 2 * hour_ms);
   adopt("oldest", core::OutageCause::deregistered, hour_ms);
-  for (std::size_t number = 1; number < EmptyServices::services_max; ++number)
+  for (std::size_t number = 1; number < EmptyServices::room_min; ++number)
     adopt("job" + std::to_string(number), core::OutageCause::deregistered);
   review(0);
-  CHECK(outages.services().size() == EmptyServices::services_max);
+  CHECK(outages.services()->size() == EmptyServices::room_min);
   CHECK(outages.has_outage("failed"));
   CHECK_FALSE(outages.has_outage("oldest"));
 }

@@ -74,8 +74,8 @@ TEST_CASE("an empty service is remembered until it has an instance, a day has pa
   empty.update("b", false, 1'000);
   CHECK(empty_names(empty, 86'400'999) == Names{"a", "c"});
   CHECK(empty_names(empty, 86'401'000).empty());
-  for (std::size_t i = 1; i < app::EmptyServices::services_max; ++i) empty.update(std::to_string(i), true, 1'000);
-  CHECK(empty_names(empty, 1'000).size() == app::EmptyServices::services_max);
+  for (std::size_t i = 1; i < app::EmptyServices::room_min; ++i) empty.update(std::to_string(i), true, 1'000);
+  CHECK(empty_names(empty, 1'000).size() == app::EmptyServices::room_min);
   CHECK(empty_names(empty, 1'000).back() == "a");
 }
 
@@ -83,11 +83,11 @@ TEST_CASE("services whose last instance was cancelled displace no other") {
   app::EmptyServices empty;
   empty.update("lost", true, 2'000);
   empty.update("lost", true, 1'000, /*cancelled=*/true);
-  for (std::size_t i = 0; i < app::EmptyServices::services_max; ++i)
+  for (std::size_t i = 0; i < app::EmptyServices::room_min; ++i)
     empty.update(std::to_string(i), true, 3'000, /*cancelled=*/true);
   CHECK(empty_names(empty, 3'000).back() == "lost");
   CHECK_FALSE(empty.services(3'000).back().cancelled);
-  CHECK(empty.services(3'000).size() == app::EmptyServices::services_max);
+  CHECK(empty.services(3'000).size() == app::EmptyServices::room_min);
 }
 
 TEST_CASE("a service called other does not cause a second series of that name") {
