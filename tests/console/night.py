@@ -277,7 +277,7 @@ class Night:
         tab.sees("Needs attention", "History", "Likely mistake: no service is called ordres")
         problems = tab.run(FIRST_SCREEN % ".items li")
         self.check_problems(problems)
-        outages = [r"db .{0,40}out for \d+", *(rf"{name} .{{0,40}}out for \d+ .{{0,80}}west" for name in FAILED_OVER)]
+        outages = [r"db .{0,40}out for \d+", *(rf"{name} .{{0,40}}out for \d+.{{0,80}}west" for name in FAILED_OVER)]
         first_screen = " ".join(tab.run(FIRST_SCREEN % ".story li").split())
         assert all(re.search(outage, first_screen) for outage in outages), first_screen
         assert tab.text("h1") == "db is not responding", tab.text("h1")

@@ -115,7 +115,7 @@ class History(unittest.TestCase):
         tab.go("#/services/pay", "Failback pay")
         tab.sees("pay-1", within=".tracks", absent=["spare"])
         tab.go("#/services/pay/spare", "Registered pay")
-        tab.sees("spare", within=".tracks")
+        tab.sees("spare", "Idle reserve", within=".tracks", absent=["Out of service"])
         tab.go("#/events", "Outage began mail", "Failover pay", "Outage ended pay", "pay / spare (reserve)")
 
     def test_a_thousand_instances_make_a_small_page_and_their_events_are_read_once(self):

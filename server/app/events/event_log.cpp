@@ -36,11 +36,8 @@ std::string statuses_of(const core::Change& change) {
 
 EventLog::EventLog(boost::asio::io_context& loop, Log& log, std::size_t events_max, HistorySettings history)
     : log_(log), events_max_(events_max), events_(loop, log, events_max, std::move(history)), summary_(loop) {
-  // The snapshot has the removals of only the last minutes.
-  const std::vector<api::v1::GoneService> remembered = events_.outages().services_by_last_own();
-  most_services_ = remembered.size();
+  most_services_ = events_.outages().services()->size();  // an earlier run has had room for them
   set_room();
-  for (const api::v1::GoneService& service : remembered) empty_services_.adopt(service);
 }
 
 void EventLog::set_events_max(std::size_t events_max) {

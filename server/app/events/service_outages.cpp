@@ -428,10 +428,10 @@ std::vector<PresentOutage> ServiceOutages::present() const {
   return out;
 }
 
-std::vector<api::v1::GoneService> ServiceOutages::services_by_last_own() const {
+std::vector<api::v1::GoneService> ServiceOutages::empty_services(const core::Node& node) const {
   std::vector<api::v1::GoneService> out;
   for (const auto& [service, state] : states_)
-    if (const auto& outage = state.outage)
+    if (const auto& outage = state.outage; outage && !node.has_instances(service))
       out.push_back({service, outage->last_own_ms, outage->cause == OutageCause::deregistered});
   return out;
 }

@@ -50,8 +50,8 @@ class ServiceOutages {
   api::v1::DisruptedList services() const;
   /// What the registry shows now, whatever the events have told. Ordered by name.
   std::vector<PresentOutage> present() const;
-  /// The services with an outage, each with the time at which it last had an own instance.
-  std::vector<api::v1::GoneService> services_by_last_own() const;
+  /// The services that have an outage, and no instance.
+  std::vector<api::v1::GoneService> empty_services(const core::Node& node) const;
   bool has_outage(std::string_view service) const;
 
   /// A node that has restarted learns from its peers since when services are out, and why.

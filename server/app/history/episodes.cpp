@@ -1,7 +1,6 @@
 #include "server/app/history/episodes.hpp"
 
 #include <algorithm>
-#include <limits>
 #include <map>
 #include <tuple>
 
@@ -75,7 +74,9 @@ Episodes episodes_of(PackedEvents& events, const Coverage& coverage) {
   std::span<InstanceEvent> of_instances = all;
   std::span<OutageEvent> of_outages = events.of_outages;
   while (!of_instances.empty() || !of_outages.empty() || !present.empty()) {
-    Text name = present.empty() ? Text{std::numeric_limits<std::uint32_t>::max()} : present.begin()->first;
+    Text name = !present.empty()      ? present.begin()->first
+                : !of_outages.empty() ? of_outages.front().service
+                                      : of_instances.front().service;
     if (!of_instances.empty()) name = std::min(name, of_instances.front().service);
     if (!of_outages.empty()) name = std::min(name, of_outages.front().service);
     ServiceEvents service{.texts = events.texts, .name = name, .events = take_events_of(name, of_instances)};

@@ -103,6 +103,7 @@ Alerts::Alerts(boost::asio::io_context& loop, const NodeStatus& status, LoadSour
       log_(log),
       review_timer_(loop) {
   notices_.on_notices([this](const peer::Notices& received) { take_notices(received); });
+  boost::asio::post(loop, [this] { review(); });  // until then, the outages are those of the earlier run
   schedule_review();
 }
 
@@ -148,6 +149,10 @@ void Alerts::review(bool retirements_changed) {
     return retirements_.covers(peer::RetiredKind::service, service, seen_ms);
   });
   events_.history().record_events_of_services();
+  if (registry_.ready()) {  // after a restart, no change may have told that they are empty
+    for (const api::v1::GoneService& service : events_.history().outages().empty_services(registry_.core()))
+      events_.empty_services().adopt(service);
+  }
   stopped_.review(Clock::monotonic());
   RefusedRegistrations& refusals = registry_.refusals();
   refusals.forget_old(Clock::monotonic());

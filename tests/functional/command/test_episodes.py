@@ -159,6 +159,11 @@ class Console(HistoryTest):
             "a": {"versions": "1", "states": ["up", "absent"]}, "b": {"versions": "2", "states": ["absent", "up"]},
             "c": {"versions": "1 → 2", "states": ["up", "up"]}, "d": {"versions": "", "states": ["absent", "up"]}})
 
+    def test_strips_get_their_events_although_searches_fail_or_stop_early(self):
+        node = self.stand_in([*blips(10), *(comes(100 + number, f"b{number}") for number in range(4))])
+        for node.in_file, node.failures, node.searched_max in (2, 2, 0), (6, 2, 0), (4, 0, 1):
+            self.assertEqual(self.shown()["strips"]["a"]["states"], ["up", "down", "up"])
+
     def test_a_reserve_has_no_strip_and_an_isolation_hides_only_what_the_node_has_not_seen(self):
         self.stand_in([comes(0, "r", reserve=True), *blips(120)], [gap(100, 200, "isolated")])
         self.assertEqual({name: strip["states"] for name, strip in self.shown()["strips"].items()},

@@ -113,7 +113,7 @@ class RandomChanges(HistoryTest):
         node.stop()
         node.restart()
         outages = 0
-        for _ in range(12):
+        for _ in range(30):
             for _ in range(self.chance.randrange(30)):
                 change(node, self.chance)
             if self.chance.random() < 0.4:
@@ -188,7 +188,6 @@ class OldSnapshot(HistoryTest):
 
     def test_an_outage_that_lasts_is_one_outage_and_its_failures_count_once(self) -> None:
         self.kill_after("UP", "DOWN")
-        self.node.get("/v1/alerts")
         self.assertEqual(self.agrees(self.node), 0)
         self.assertIn("are listed as UP since this node's start", episodes(self.node, "failover")[0]["text"])
         send(self.node, (report("shop", name, "DOWN") for name in "ab"))
@@ -199,7 +198,6 @@ class OldSnapshot(HistoryTest):
 
     def test_an_outage_lasts_if_its_instances_leave_before_their_failure_is_found_again(self) -> None:
         self.kill_after("UP", "DOWN")
-        self.node.get("/v1/alerts")
         send(self.node, (("DELETE", path("shop", name) + FAILED_EXIT, None) for name in "ab"))
         self.assertEqual(self.story(), ["outage_began", "failover_began"])
 
