@@ -6,6 +6,7 @@
 #include <set>
 
 #include "server/api/apis.hpp"
+#include "server/api/lists/json_list.hpp"
 #include "tests/support/exchange.hpp"
 #include "tests/support/node_registry.hpp"
 
@@ -73,7 +74,8 @@ struct Guarded {
              .calls = [](auto&&, auto&& done) { return done(api::v1::CollectedCalls()), true; },
              .alerts = text,
              .retire = retire,
-             .recovery = recovery},
+             .recovery = recovery,
+             .history = [](auto&&, auto&& done) { done(std::make_shared<const api::JsonList>("private", false)); }},
             {[] { return false; }, text, [](auto done) { done(""); }}};
   }
 
