@@ -15,6 +15,7 @@ from musterd import Daemon, main
 
 # An alert about services has no item of its own: the item of each service links to it.
 IN_ITEMS = {"No instance is UP in payments": "payments has no instances left",
+            "All instances have deregistered in job": "job has no instances left",
             "No instance is UP and renews in orders, payments": "orders has no instance that renews",
             "Only the reserve is left in mail": "mail has failed over to standby",
             "The reserve gets calls for search": "search is on reserve",

@@ -50,7 +50,7 @@ class Reading(ConsoleTest):
         tab.sees("mail has no instance UP", "m1: The instance itself reports DOWN since",
                  "orders / o2 is late Its heartbeat is overdue since")
         done(self.node.delete(path_of("mail", "m1")))
-        tab.sees("mail has no instance UP", "mail has no instances left", "Ended mail", "deregistered by 127.0.0.1.")
+        tab.sees("mail is stopped", "mail has no instances left", "Ended mail", "deregistered by 127.0.0.1.")
         register(self.node, "lost", "l1", lease={"interval_s": 1, "duration_s": 1})
         tab.sees("lost has no instances left", "its lease ran out")
         tab.go("#/services/mail", "Ended", "Its last instance was deregistered at")

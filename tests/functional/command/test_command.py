@@ -52,7 +52,8 @@ class Reading(WithNode):
         self.assertEqual([one["name"] for one in self.json("services", "--health", "ended")["services"]], ["search"])
         self.assertRegex(shown, r"orders +degraded +1/2 +o2: it reported DOWN")
         self.assertEqual([one["name"] for one in self.json("status")["troubled"]], ["mail", "search", "orders"])
-        for number in range(30):
+        self.muster("retire", "search")  # each kind of alert has two lines of its own
+        for number in range(31):
             register(self.node, f"broken-{number}", "a", status="DOWN")
         lines = self.muster("status").stdout.splitlines()
         self.assertLessEqual(len(lines), 24)
