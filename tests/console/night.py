@@ -270,14 +270,14 @@ class Night:
         why = self.muster("why", "payments", "--nodes", url(node))
         assert re.search(f"Instance +payments payments-2\nFlapping +{GOOD} → {BROKEN}", why), why
         why = self.muster("why", "db", "--nodes", url(node))
-        assert re.search("Affects +orders, payments, search\n", why), why
+        assert re.search("Called by +orders, payments, search\n", why), why
         why = self.muster("why", "orders", "--nodes", url(node))
         assert re.search(r"Calls +db \(not responding\), payments \(flapping\), stock \(failed over\)", why), why
         tab.open(f"{url(node)}/ui/")
         tab.sees("Needs attention", "History", "Likely mistake: no service is called ordres")
         problems = tab.run(FIRST_SCREEN % ".items li")
         self.check_problems(problems)
-        outages = [r"db .{0,40}out for \d+", *(rf"{name} .{{0,40}}out for \d+ .{{0,80}}west" for name in FAILED_OVER)]
+        outages = [r"db .{0,40}out for \d+", *(rf"{name} .{{0,40}}out for \d+.{{0,80}}west" for name in FAILED_OVER)]
         first_screen = " ".join(tab.run(FIRST_SCREEN % ".story li").split())
         assert all(re.search(outage, first_screen) for outage in outages), first_screen
         assert tab.text("h1") == "db is not responding", tab.text("h1")

@@ -26,7 +26,7 @@ class Reading(ConsoleTest):
         tab.sees("mail has no instance UP", "m1: The instance itself reports DOWN since",
                  "orders / o2 is late Its heartbeat is overdue since")
         done(self.node.delete(path_of("mail", "m1")))
-        tab.sees("mail has no instance UP", "mail has no instances left", "Ended mail", "deregistered by 127.0.0.1.")
+        tab.sees("mail is stopped", "mail has no instances left", "Ended mail", "deregistered by 127.0.0.1.")
         register(self.node, "lost", "l1", lease={"interval_s": 1, "duration_s": 1})
         tab.sees("lost has no instances left", "its lease ran out")
         tab.go("#/services/mail", "Ended", "Its last instance was deregistered at")
@@ -468,10 +468,10 @@ class Acting(ConsoleTest):
         shop(self.node)
         register(self.node, "old", "o1")
         done(self.node.delete(path_of("old", "o1")))
-        tab = self.open("", "old has no instance UP")
+        tab = self.open("", "old is stopped", "MusterServiceStopped")
         tab.click("Retire service old")
         tab.click("Retire")
-        tab.sees("Every service is up", absent=["MusterServiceDown"])
+        tab.sees("Every service is up", absent=["MusterService"])
 
     def test_a_preservation_is_explained_and_released(self):
         for number in range(80):  # so that only the service is affected
