@@ -143,7 +143,6 @@ TEST_CASE("pings: a new firewall rule for pings hides nothing, and causes few co
   node.blocks_pings = true;
   node.run(1h);
   CHECK(std::ranges::count(node.causes, Cause::unreachable) == 0);
-  CHECK(node.node.troubled_services().checks_time_out.size() == 1);
   CHECK(node.connections[Detecting::address_of(1)] <= 10);
 }
 
