@@ -42,11 +42,6 @@ std::vector<Document> OlderEvents::next(std::int64_t limit) {
   return events;
 }
 
-std::optional<Moment> OlderEvents::kept_since() const {
-  const auto since = moment_of(page_["kept_since"]);
-  return since && is_ahead(*since) ? std::nullopt : since;
-}
-
 Document last_events(Session& session, const Admin::Query& filter, std::int64_t count, bool with_opt_in_events) {
   const auto ask = [&](Admin::Query query, bool is_first) {
     query.insert(query.end(), filter.begin(), filter.end());

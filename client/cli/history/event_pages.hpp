@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -50,8 +49,6 @@ class OlderEvents {
   const Document& page() const { return page_; }
   /// Those of all pages, since only the page that passes a damaged part of the file has its gap.
   const Gaps& gaps() const { return gaps_; }
-  /// How far back the node's events reach. None if that time is from a clock that was ahead.
-  std::optional<Moment> kept_since() const;
 
  private:
   Ask ask_;

@@ -17,7 +17,7 @@ Document read_calls(Session& session, const std::string& service);
 /// The rows of the services that it calls and that are in trouble.
 std::vector<Document> read_troubled_callees(Session& session, const Document& calls);
 
-/// Prints those, and which callers cannot be seen. If the service has no working instance, its callers are "affected".
+/// Prints those, and which callers cannot be seen.
 void print_calls(const Document& calls, const std::vector<Document>& troubled_callees);
 
 /// How many callers of the service are seen. All guesses for one address count as one.
