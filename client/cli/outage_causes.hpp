@@ -3,7 +3,7 @@
 #include <array>
 #include <string_view>
 
-// The nodes' findings about an outage, in words. server/console/lib/outage_causes.js has the same table.
+// The nodes' findings about an outage, in words. server/console/parts/service_states.js has the same table.
 namespace muster::cli {
 
 /// The phrase continues "its instances".

@@ -1,7 +1,6 @@
 // How the state of a whole service looks, and its sentences. client/cli/service_rows.hpp has the same words.
 /** @import {Service, ServiceState, States, Summary} from '../lib/documents.js' */
 import { h } from '../lib/dom.js';
-import { OUTAGE_CAUSE_WORDS } from '../lib/outage_causes.js';
 import { hasReserveApart } from '../lib/own_instances.js';
 import { at, count, duration, moment, now, number } from '../lib/text.js';
 import { badge } from './layout.js';
@@ -12,6 +11,13 @@ export const SERVICE_STATES =
   ['down', 'gone', 'not_responding', 'failed_over', 'degraded', 'on_reserve', 'reduced', 'ok', 'ended'];
 /** In these, no own instance works. A failed deployment leaves a service that has ended. */
 export const OUTAGE_STATES = ['down', 'gone', 'not_responding', 'failed_over', 'ended'];
+
+/** @type {Record<string, string>} Each continues "its instances". client/cli/outage_causes.hpp has the same table. */
+const CAUSE_WORDS = {
+  failed: 'have failed', evicted: 'were evicted', no_response: 'are not responding', preserved: 'send no heartbeats',
+  reported_down: 'report DOWN', drained: 'are drained or out of service', deregistered: 'were deregistered',
+  starting: 'are starting',
+};
 
 /** @param {ServiceState} service */
 export const stateOfService = ({ state, health }) => state ?? health;
@@ -47,8 +53,8 @@ export function outageSentences({ outage, failover, own, gone_since: gone }) {
   if (!failover) return lasts;
   const reserve = ['Its reserve (', h('b', null, failover.served_by), ')'];
   if (outage) {
-    const words = OUTAGE_CAUSE_WORDS[outage.cause];
-    const why = words ? `its own instances ${words.present}` : 'none of its own instances works';
+    const words = CAUSE_WORDS[outage.cause];
+    const why = words ? `its own instances ${words}` : 'none of its own instances works';
     return [lasts, reserve, ` serves its callers, because ${why}. `];
   }
   const since = moment(failover.since);
