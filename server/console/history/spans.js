@@ -4,7 +4,7 @@
 /** @import {LoadedEvents, TimedEvent} from './load_events.js' */
 import { keyOf } from '../actions/targets.js';
 import { isReserve } from '../lib/own_instances.js';
-import { failureRemark, isRegisteredAnew, isUnexplained } from '../parts/events.js';
+import { isRegisteredAnew, isUnexplained } from '../parts/events.js';
 import { doesNotRespond, stateOf } from '../parts/states.js';
 import { credible } from './gaps.js';
 
@@ -59,7 +59,7 @@ function changesOf(events, present, gaps) {
     drained = cause === 'drained' || (cause === 'undrained' ? status === 'OUT_OF_SERVICE' : drained);
     silent = cause === 'check_failing' || (silent && cause !== 'check_passing' && Boolean(status) && status !== 'DOWN');
     if (!status && !event.old_status) continue;
-    const failed = cause === 'cancelled' ? failureRemark(event) : !isUnexplained(event);
+    const failed = cause === 'cancelled' ? event.remark : !isUnexplained(event);
     const state = stateAt(status) ?? (failed ? 'lost' : 'absent');
     if (state !== lastOf(changes).state || isRegisteredAnew(event)) changes.push({ from, state, event });
   }

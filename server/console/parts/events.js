@@ -52,9 +52,6 @@ export const readEvents = (query) => read('events', { ...query, absent: 'true', 
 /** What a partial page of events means. */
 export const UNREADABLE = 'The node cannot read its stored events at the moment, so older ones are missing.';
 
-/** Whether the nodes have seen the process of an instance end. @param {RegistryEvent} event */
-const isCrash = ({ finding }) => finding === 'crashed';
-
 /** Whether it has left for an unknown cause: while the node was away, or for one of a later release.
  * @param {RegistryEvent} event */
 export const isUnexplained = ({ cause, finding, old_status: before, new_status: after }) =>
@@ -64,12 +61,9 @@ export const isUnexplained = ({ cause, finding, old_status: before, new_status: 
 export const isRegisteredAnew = ({ old_status: before, new_status: after, changed }) =>
   before === 'UP' && (after === 'UP' || after === 'STARTING') && changed?.includes('incarnation');
 
-/** Why the program has ended, if an instance was deregistered because it failed. @param {RegistryEvent} event */
-export const failureRemark = ({ remark }) => remark ?? '';
-
 /** @param {RegistryEvent} event @returns {[Tone, string, string]} */
-export function lookOfEvent(event) {
-  if (isCrash(event)) return ['bad', 'unreachable', 'Crashed'];
+function lookOfEvent(event) {
+  if (event.finding === 'crashed') return ['bad', 'unreachable', 'Crashed'];
   if (isUnexplained(event) && ['expired', 'unknown'].includes(event.cause)) return ['quiet', 'removed', 'Removed'];
   if (event.cause === 'drained' && event.new_status === 'UP') return ['good', 'up', 'Put in service'];
   if (event.cause === 'undrained' && event.old_status === 'UP') return ['quiet', 'changed', 'Override ended'];
