@@ -38,7 +38,6 @@ class EventNode(http.server.ThreadingHTTPServer):
         self.events, self.gaps, self.name, self.peers = events, gaps, name, list(peers)
         self.kept_since = kept_since or at(0)
         self.in_file = self.failures = self.searched_max = 0
-        self.page_max = 1000
         self.expected = 2  # other nodes
         self.url = f"http://127.0.0.1:{self.server_port}"
 
@@ -66,7 +65,7 @@ class EventNode(http.server.ThreadingHTTPServer):
                 yield {**one, "number": number}
 
     def page(self, query):
-        forwards, limit = "after" in query, min(int(query.get("limit", 100)), self.page_max)
+        forwards, limit = "after" in query, min(int(query.get("limit", 100)), 1000)
         first = int(query.get("after", 0)) + 1
         last = min(int(query.get("before", 2**53)) - 1, len(self.events))
         page = {"next": last, "previous": None, "dropped": False, "partial": False, "kept_since": self.kept_since,
