@@ -54,6 +54,9 @@ std::string closing_line(const Arguments& arguments, const Told& told, const Gap
     start = "No own instance or node has come, failed or left";
   }
   const auto until = moment_of(history["until"]);
+  if (is_empty && until && moment_of(history["since"]) >= until)
+    return told.source["url"].text() + " has no record of the time until " + clock_text(*until) + " " + zone_text() +
+           ".";
   return start + " since " + clock_text(moment_of(history["since"]).value_or(Moment())) +
          (until ? " and until " + clock_text(*until) : "") + " " + zone_text() + ", as seen by " +
          told.source["url"].text() + ".";

@@ -41,6 +41,9 @@ inline bool is_interrupted(const Gaps& gaps, Moment from, Moment until) {
       gaps, [&](const Gap& gap) { return gap.from <= until && gap.until >= from && gap.is_notable(); });
 }
 
+/// An outage that a node finds this soon after a gap may have begun in the gap.
+inline constexpr std::chrono::seconds time_to_find_failures{10};
+
 struct Coverage {
   /// Why `since` is later than what was asked for.
   enum class Shortfall : std::uint8_t { none, not_kept, unreadable, too_many };

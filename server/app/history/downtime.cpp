@@ -84,7 +84,7 @@ std::string callers_text(const Downtime& one, const std::string& whose, bool wit
 /// ` for 40s`, or ` 3 times, for 2m in all`.
 std::string amount_text(const Downtime& one, bool lasts) {
   const std::string length = length_text(one.length());
-  const bool is_cut_short = one.ending == Finding::forgotten;
+  const bool is_cut_short = one.ending == Finding::forgotten || (one.may_be_older && !one.is_rough);
   const char* const bound = is_cut_short ? "at least " : !one.is_rough ? "" : one.times() > 1 ? "about " : "at most ";
   if (one.times() == 1) return std::string(" for ") + bound + length;
   return " " + counted(one.times(), "time") + ", for " + bound + length + " in all" + (lasts ? ", and still is" : "");

@@ -29,6 +29,7 @@ struct Downtime {
   bool is_out = false;         ///< still
   bool is_on_reserve = false;  ///< still
   bool is_rough = false;       ///< the node was away for a part of the time
+  bool may_be_older = false;   ///< a failure was found just after the node was away
   bool has_lost_reserve = false;
   bool has_lost_silent = false;  ///< callers stopped getting a silent instance before the outage ended
   bool is_unconfirmed = false;   ///< see PresentOutage

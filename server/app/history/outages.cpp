@@ -50,6 +50,8 @@ Downtime downtime_of(const ServiceEvents& service, std::span<const Interval> run
     (one.is_failover() ? sum.beside_own : sum.out) += one.until - one.from;
     for (const std::string_view name : one.reserves) sum.add_reserves(name);
     sum.is_rough = sum.is_rough || one.has_ended_unseen || is_interrupted(gaps, one.from, one.until);
+    const bool is_failure = !one.phases.empty() && one.phases.front().cause == Finding::failed;
+    if (is_failure && is_interrupted(gaps, one.from - time_to_find_failures, one.from)) sum.may_be_older = true;
     sum.has_lost_reserve = sum.has_lost_reserve || one.ending == Finding::reserve_lost;
     sum.is_unconfirmed = one.is_unconfirmed;
     sum.may_be_hidden = sum.may_be_hidden || one.may_be_hidden;
