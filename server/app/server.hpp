@@ -148,7 +148,7 @@ class Server {
   CheckedInstances checked_{loop_, log_, registry_, store_};
   std::optional<Cluster> cluster_;
   WatcherCensus census_{loop_, census_sources()};
-  StoppedServices stopped_{events_.history().outages(), census_};
+  StoppedServices stopped_{events_.history(), census_};
   parts::Parts parts_{surroundings()};
   // These need the port and the cluster. They exist before the loop serves the first request.
   std::optional<DamagedData> damaged_data_;

@@ -67,6 +67,18 @@ OutageCause cause_of_departure(const core::Change& change) {
   return change.cause == core::Cause::cancelled ? OutageCause::failed : OutageCause::evicted;
 }
 
+/// muster-sync removes the copy of a dead instance as it removes any other.
+bool may_be_loss(const core::Change& change) {
+  if (change.is_unseen() || change.past || change.new_status) return false;
+  return core::is_failure(cause_of_departure(change)) ||
+         (core::is_id_of_copy(change.entry->id) && change.old_status != core::Status::out_of_service);
+}
+
+/// An application that shuts down may report DOWN first.
+bool excludes_shutdown(OutageCause cause) {
+  return cause > OutageCause::reported_down;
+}
+
 /// Whether the event shows that an instance works, and is not only listed again because its service fails open.
 bool shows_recovery(const Event& event) {
   if (event.new_status != core::Status::up || event.cause == cause_number("check_failing")) return false;
@@ -114,7 +126,9 @@ void ServiceOutages::remember(const Event& event) {
   const core::WallMs since_ms = event.other_ms.value_or(event.at_ms);
   if (event.cause == cause_number("outage_began")) {
     const OutageCause cause = outage_cause_in(event.finding());
+    const bool may_have_failed = excludes_shutdown(cause) || (state.outage && state.outage->may_have_failed);
     state.outage = Outage{{since_ms, cause}, event.at_ms, /*has_worked=*/true};
+    state.outage->may_have_failed = may_have_failed;
     state.told_outage = {since_ms, cause, /*may_be_hidden=*/core::is_failure(cause)};
   } else if (event.cause == cause_number("outage_ended")) {
     state.outage.reset();
@@ -186,6 +200,7 @@ void ServiceOutages::follow_service(const ServiceNow& service, std::span<const c
     if (is_new) state.outage = Outage{{service.at_ms, OutageCause::starting}};
     for (const core::Change& change : changes)
       if (concerns_own_instance(change)) note_change(change, service.supply.own > 0, *state.outage);
+    if (std::ranges::any_of(changes, may_be_loss)) state.outage->may_have_failed = true;
     if (is_new || service.supply.own == 0 || service.supply.own + service.supply.reserves <= quickly_read_instances)
       update_cause(service, *state.outage);
   }
@@ -221,6 +236,7 @@ void ServiceOutages::update_cause(const ServiceNow& service, Outage& outage) {
   outage.has_worked = outage.has_worked || evidence.has_worked;
   if (service.supply.own == 0 && !departure) return;
   const OutageCause cause = std::max(evidence.cause, departure.value_or(OutageCause::starting));
+  outage.may_have_failed = outage.may_have_failed || excludes_shutdown(cause);
   if (cause == OutageCause::evicted && outage.cause == OutageCause::failed) return;  // the crash says more
   if (core::is_failure(cause) || !core::is_failure(outage.cause) || is_handled) outage.cause = cause;
   if (outage.cause == OutageCause::drained) outage.is_unconfirmed = false;  // drains are stored at once
@@ -439,6 +455,14 @@ std::vector<api::v1::GoneService> ServiceOutages::empty_services(const core::Nod
 bool ServiceOutages::has_outage(std::string_view service) const {
   const auto found = states_.find(service);
   return found != states_.end() && found->second.outage;
+}
+
+std::vector<std::string> ServiceOutages::deregistered_services() const {
+  std::vector<std::string> out;
+  for (const auto& [service, state] : states_)
+    if (state.outage && state.outage->cause == OutageCause::deregistered && !state.outage->may_have_failed)
+      out.push_back(service);
+  return out;
 }
 
 /// Those with a reserve come first, since their alert depends on the cause, and many take several messages.

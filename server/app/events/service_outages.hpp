@@ -53,6 +53,8 @@ class ServiceOutages {
   /// The services that have an outage, and no instance.
   std::vector<api::v1::GoneService> empty_services(const core::Node& node) const;
   bool has_outage(std::string_view service) const;
+  /// The services without instances whose outage has seen only deregistrations. Ordered by name.
+  std::vector<std::string> deregistered_services() const;
 
   /// A node that has restarted learns from its peers since when services are out, and why.
   std::vector<peer::OutageNotice> notices(const core::Node& node, core::WallMs now_ms) const;
@@ -63,6 +65,7 @@ class ServiceOutages {
     core::WallMs last_own_ms = 0;  ///< when the service last had an own instance
     bool has_worked = false;       ///< a service that starts for the first time makes no event
     bool is_unconfirmed = false;   ///< see PresentOutage
+    bool may_have_failed = false;  ///< an instance or a reserve has failed in it, or a copy has left
     // What changes have shown since the cause was last decided:
     std::optional<core::OutageCause> departure = {};  ///< how an own instance has left
     bool is_failure_handled = false;                  ///< an instance that had failed was drained or deregistered

@@ -153,7 +153,7 @@ void Alerts::review(bool retirements_changed) {
     for (const api::v1::GoneService& service : events_.history().outages().empty_services(registry_.core()))
       events_.empty_services().adopt(service);
   }
-  stopped_.review(Clock::monotonic());
+  stopped_.review(registry_.core(), Clock::monotonic(), Clock::wall_ms());
   RefusedRegistrations& refusals = registry_.refusals();
   refusals.forget_old(Clock::monotonic());
   for (const core::PeerView& peer : facts.peers)

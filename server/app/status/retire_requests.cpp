@@ -36,6 +36,7 @@ std::optional<api::Problem> RetireRequests::refusal_to_retire_service(const std:
   if (has_outage ? registry_.core().supply(name).own > 0 : registry_.core().has_instances(name))
     return api::v1::still_in_use("The service " + model::name_with_slashes(name) +
                                  " has instances. Stop or deregister them first.");
+  if (retirements_.covers(peer::RetiredKind::service, name, 0)) return std::nullopt;  // the request is repeated
   const std::vector<api::v1::GoneService> empty = events_.empty_services().services(registry_.wall_ms());
   if (!has_outage && std::ranges::count(empty, name, &api::v1::GoneService::name) == 0)
     return api::v1::unknown_service(name);

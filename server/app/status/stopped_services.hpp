@@ -1,35 +1,37 @@
 #pragma once
 
-#include <cstddef>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
 
 #include "server/app/cluster/watcher_census.hpp"
-#include "server/app/events/service_outages.hpp"
+#include "server/app/events/event_history.hpp"
 #include "server/core/base/time.hpp"
 
 namespace muster::app {
 
-/// Knows the services that are *stopped*: their instances have deregistered, and no node sees a caller. Nobody is paged
-/// for those. Call every member on the registry loop.
+/// Knows the services that are *stopped*: their instances have deregistered, none was lost in the hour before, and all
+/// nodes say that they see no caller. Nobody is paged for those, so a service is not stopped while any of that is in
+/// doubt. Call every member on the registry loop.
 class StoppedServices {
  public:
   /// The references must outlive this object.
-  StoppedServices(const ServiceOutages& outages, WatcherCensus& census) : outages_(outages), census_(census) {}
+  StoppedServices(const EventHistory& history, WatcherCensus& census) : history_(history), census_(census) {}
 
   /// Call it once a second. While services are deregistered, it asks the nodes for their callers now and then.
-  void review(core::Monotonic now);
+  void review(const core::Node& node, core::Monotonic now, core::WallMs now_ms);
   /// For a service without instances.
   bool contains(std::string_view service) const;
 
  private:
-  const ServiceOutages& outages_;
+  const EventHistory& history_;
   WatcherCensus& census_;
+  /// The deregistered services. False for one that has lost an instance, or whose callers the census leaves out.
+  std::map<std::string, bool, std::less<>> may_be_stopped_;
   std::set<std::string, std::less<>> called_;  ///< the names without instances that had callers at the last census
-  bool may_all_be_called_ = false;             ///< that census had no room for all
-  std::size_t asked_for_ = 0;                  ///< the number of deregistered services at that time
+  bool may_all_be_called_ = false;             ///< that census lacked a node, or had no room for all
   core::Monotonic next_census_{0};
 };
 

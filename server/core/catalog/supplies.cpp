@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/core/catalog/catalog.hpp"
+#include "server/core/encoding/lease_terms.hpp"
 
 namespace muster::core {
 namespace {
@@ -15,7 +16,9 @@ OutageCause why_not_working(const Slot& slot) {
   if (entry.visible == Status::out_of_service || override_value(entry.record) == Status::out_of_service)
     return OutageCause::drained;
   if (entry.visible == Status::starting) return OutageCause::starting;
-  return entry.presumed_dead() || is_unreachable(entry.record) ? OutageCause::failed : OutageCause::reported_down;
+  // A TTL that has run out sets the reported status too.
+  const bool has_failed = entry.presumed_dead() || is_unreachable(entry.record) || is_checked(entry.record);
+  return has_failed ? OutageCause::failed : OutageCause::reported_down;
 }
 
 }  // namespace

@@ -14,7 +14,7 @@ sys.path[:0] = [str(Path(__file__).resolve().parents[2] / name) for name in ("fu
 
 import cluster
 import musterd
-from alert_scenes import fail_to_run
+from alert_scenes import fail_to_run, restart_later
 from event_stream import Watcher
 from health.test_crash import LEARNED, Program
 from muster_command import CommandTest, path, register, url
@@ -280,6 +280,35 @@ class FalseAlarms(HistoryTest):
         self.assertEqual(self.agrees(first), 2)
         register(first, "job", "a")
         self.assertEqual([one["service"] for one in episodes(first, "outage")], ["broken"])
+
+    def test_a_deregistration_does_not_end_the_page_of_a_service_that_may_have_failed(self) -> None:
+        node = self.start_node()
+        register(node, "reserve", "a")
+        register(node, "reserve", "spare", metadata=RESERVE)
+        node.delete(path("reserve", "a"))
+        node.delete(path("reserve", "spare") + FAILED_EXIT)
+        fail_to_run(node, "rollout", "a")
+        register(node, "rollout", "b", status="DOWN")
+        register(node, "survivor", "b")
+        fail_to_run(node, "survivor", "a")
+        register(node, "checked", "b")
+        node.put(path("checked", "b"), {"check": {"kind": "none"}, "status": "DOWN"})
+        last = {"rollout": "b", "survivor": "b", "checked": "b", "copy": "muster-sync.far.b", "providers:pay::": "b"}
+        for service in "copy", "providers:pay::":
+            register(node, service, last[service])
+        register(node, "job", "b")
+        send(node, (("DELETE", path(service, name), None) for service, name in (last | {"job": "b"}).items()))
+        self.soon(lambda: self.assertEqual(
+            {name: sorted(alerts(node).get(name, [])) for name in ("MusterServiceDown", "MusterServiceStopped")},
+            {"MusterServiceDown": sorted([*last, "reserve"]), "MusterServiceStopped": ["job"]}))
+
+    def test_a_node_does_not_claim_to_know_the_time_in_which_it_did_not_run(self) -> None:
+        node = self.start_node()
+        self.assertIn("has no record of the time until", self.muster("history", "--until", "3d").stdout)
+        register(node, "db", "a")
+        restart_later(node, 600)
+        fail_to_run(node, "db", "a")
+        self.soon(lambda: self.assertRegex("".join(one["text"] for one in episodes(node, "outage")), "for at least"))
 
     def test_a_crash_keeps_its_time_after_the_eviction_and_a_recovery_is_one_event(self) -> None:
         node = self.start_node("[lease]\ninterval_s = 4\nduration_s = 12\n")
