@@ -92,6 +92,7 @@ Register an instance of a service, renew it, find it, remove it:
 /v1/whoami              your identity and roles
 /v1/watch               a stream of changes, for curl -N or a browser's EventSource; ?service=demo selects services
 /v1/events              the latest changes, and their causes
+/v1/history             outages, crashes and deployments of the last day
 /v1/watchers            who watches a service; needs ?service=demo
 /v1/calls               who calls a service, and what it calls, as in ?service=demo
 /v1/overrides           statuses that operators set for instances that are not registered now
