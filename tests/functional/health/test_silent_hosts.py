@@ -30,7 +30,8 @@ def change_rules(*words):
 
 
 def icmp_errors_received():
-    names, values = (line.split() for line in Path("/proc/net/snmp").read_text().splitlines() if line.startswith("Icmp:"))
+    lines = Path("/proc/net/snmp").read_text().splitlines()
+    names, values = (line.split() for line in lines if line.startswith("Icmp:"))
     return int(values[names.index("InDestUnreachs")])
 
 
