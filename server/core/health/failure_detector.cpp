@@ -1,9 +1,21 @@
 #include "server/core/health/failure_detector.hpp"
 
+#include "proto/model/payload.hpp"
 #include "server/core/base/guesses.hpp"
 #include "server/core/health/probe_targets.hpp"
 
 namespace muster::core {
+namespace {
+
+bool has_other_port(const Record& before, const Record& now, bool is_second) {
+  const auto &old_payload = before.registration->payload, &payload = now.registration->payload;
+  if (old_payload == payload) return false;
+  if (is_checked(before) != is_checked(now)) return true;
+  if (!is_checked(now) && model::begin_alike(*old_payload, *payload)) return false;  // only to save time
+  return hash_of_port(before, is_second) != hash_of_port(now, is_second);
+}
+
+}  // namespace
 
 void FailureDetector::renew(Slot& slot, const Caller* caller, bool is_registration) {
   if (is_checked(slot.entry->record)) {
@@ -51,10 +63,7 @@ void FailureDetector::registered(Slot& slot) {
 
 void FailureDetector::written(Slot& slot, const Record* before) {
   const Record& record = slot.entry->record;
-  const bool second = slot.port.is_second();
-  if (before != nullptr && before->registration->payload != record.registration->payload &&
-      (is_checked(*before) != is_checked(record) || hash_of_port(*before, second) != hash_of_port(record, second)))
-    ended(slot);
+  if (before != nullptr && has_other_port(*before, record, slot.port.is_second())) ended(slot);
   if (is_checked(record)) return pings_.written(slot);
   // A client that has just discovered the other nodes may report UP to one of them.
   const bool is_up_at_peer = before != nullptr && !should_listen(*before) && slot.connection.id() != 0 &&
