@@ -138,6 +138,7 @@ Effects Node::Impl::handle(Event&& event, Now now) {
   if (suspects.has_news()) [[unlikely]] {
     liveness.review_soon();
     ports.send();
+    leases.states().pass_time();  // peers learn with a crash that its lease is late
   }
   if (!records.changes().empty() || records.catalog().has_changed_standings()) keep_services_available();
   // This is done at the end, because commands still use their slots.
