@@ -3,6 +3,7 @@
 Method: random changes between shutdowns and kills of one node and of three, old snapshots, and many services."""
 import os
 import random
+import shutil
 import sys
 from collections import Counter
 from collections.abc import Iterable
@@ -165,13 +166,14 @@ class OldSnapshot(HistoryTest):
         register(self.node, "shop", "spare", metadata=RESERVE)
 
     def kill_after(self, before: str, after: str) -> None:
-        """The snapshot has the first status, and only the events have the second."""
+        """The snapshot has the first status, and only the events have the second, as if the database had lagged."""
         send(self.node, (report("shop", name, before) for name in "ab"))
         self.node.stop()
         self.node.restart()
         send(self.node, (report("shop", name, after) for name in "ab"))
         self.wait_until_stored(self.node)
         self.node.crash()
+        shutil.rmtree(Path(self.node.data_dir, "checked"), ignore_errors=True)
         self.node.restart()
 
     def story(self) -> list[str]:
