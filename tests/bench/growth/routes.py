@@ -54,8 +54,8 @@ READS = [
         instances?id=n$n instances?q=127.1.0.77:8080 instances?health=failing&limit=5
         instances?meta.number=$n instances?address=127.1.0.0/30 instances?service=stray summary whoami
         hosts?limit=20 self-preservation overrides
-        overrides?host=$ip node peers diff alerts snapshot events?limit=20 events?id=n$n&limit=1 history?service=$service
-        watchers?service=beats calls calls?service=beats"""),
+        overrides?host=$ip node peers diff alerts snapshot events?limit=20 events?id=n$n&limit=1
+        watchers?service=beats calls calls?service=beats history?service=$service"""),
     "main 4 GET /v1/services/stray$n", *each("stream 2 GET /v1/watch", "?service=$service ?vip=e$n ?"),
     *each("main 2 GET /eureka/", """apps apps/delta apps/$service apps/$service/e$n instances/e$n vips/$service
         svips/e7 status"""),
