@@ -13,7 +13,7 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::size_t sample_size = 16;
-/// One lost packet must not fail the sample of a service with two instances.
+/// A sampled instance gets this many tries. In a service of two, one lost packet would otherwise decide the result.
 constexpr unsigned sample_timeouts_max = 3;
 /// The time between two samples of a service. It is the shorter one if a further instance has failed.
 constexpr Monotonic sample_period_min = 1s, sample_period = 5s;

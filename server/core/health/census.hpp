@@ -29,8 +29,9 @@ struct Examined {
 ///
 /// * Silence hides only while half of the service responds, and at most half of the registry fails.
 /// * A refusal waits for half of the service only if that has `instances_min` (10) instances at as many addresses. A
-///   smaller one may well crash as a whole. But a refusal that a node finds at its start waits at any size, unless the
-///   node is alone and has probed all. Any refusal waits while most of the registry fails, in three services or more.
+///   smaller one may well crash as a whole. But a refusal that a node finds at its start waits at any size. A node
+///   without peers stops waiting for such a refusal once it has probed all instances.
+/// * Every refusal waits while most of the registry is failing, if that affects at least three services.
 /// * No refusal waits once the heartbeat is late. Recorded crashes leave the service's count.
 ///
 /// **For overdue instances, the threshold is the floor.** A service *fails open* if none of its instances serves. It

@@ -212,7 +212,7 @@ void Liveness::record_crash(Slot& slot, Finding finding) {
 /// to work. With this count, Standings calls in the reserve, and the census then lets the silent ones be hidden.
 void Liveness::tell_reserves(SilentByService silent) {
   if (catalog_.reserves() == 0) return silent_.clear();
-  // After a while, the nodes record a check that times out as failed.
+  // A check that has timed out for long is recorded as failed. Its instance still counts as silent.
   for (const Slot* slot : checks_.timing_out())
     if (is_unreachable(slot->entry->record) && !awaits_first_check(slot->entry->record) && is_own_beside_reserve(*slot))
       ++silent[*slot->service->name];

@@ -65,7 +65,7 @@ void Pings::note(const ProbeOutcome& outcome) {
   if (!is_lost) return;
   host.has_unreached = true;
   if (host.lost == 1) host.silent_since = outcome.began;
-  // Nothing else would notice if the host of an unchecked instance has returned between two pings, and has died again.
+  // The host of an unchecked instance may return and die again between two pings. Only a repeated signal finds that.
   const bool repeats = host.lost >= lost_pings_to_repeat && std::has_single_bit(host.lost);
   if (host.lost != lost_pings_to_signal && !repeats) return;
   for (Slot* slot : catalog_.addresses().at(address))
