@@ -10,14 +10,6 @@ bool is_one_of(std::string_view text, std::initializer_list<std::string_view> wo
   return std::ranges::find(words, text) != words.end();
 }
 
-std::string joined(const std::vector<std::string>& parts, std::string_view separator) {
-  std::string out;
-  for (const std::string& part : parts) {
-    if (!part.empty()) out.append(out.empty() ? "" : separator).append(part);
-  }
-  return out;
-}
-
 std::string joined(const Document& texts) {
   std::vector<std::string> parts;
   for (const Document& text : texts.items()) parts.push_back(text.text());
@@ -32,10 +24,6 @@ std::string first_of(std::vector<std::string> names) {
     names.push_back(more);
   }
   return joined(names);
-}
-
-std::string counted(std::int64_t count, const std::string& noun) {
-  return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
 }
 
 std::string in_words(const Document& keyword) {

@@ -126,7 +126,6 @@ set(history_rules
   history/packed_events.cpp
   history/reading.cpp
   history/summary.cpp
-  history/wording.cpp
 )
 target_sources(muster_app PRIVATE ${history_rules})
 muster_batches(muster_app BATCH ${history_rules})

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "client/cli/wording.hpp"
+#include "proto/v1/gaps.hpp"
 
 namespace muster::cli::history {
 namespace {
@@ -50,8 +51,7 @@ Gaps credible(Gaps gaps) {
 }
 
 bool is_notable(const Gap& gap) {
-  constexpr std::chrono::seconds notable_min{15};  // a node itself records no shorter pause
-  return gap.until - gap.from >= notable_min || gap.reason == "not_stored";
+  return v1::is_notable_gap(gap.until - gap.from, gap.reason);
 }
 
 Gaps without(Gaps gaps, const Gaps& times) {

@@ -27,7 +27,7 @@ bool is_ahead(Moment time);
 void add_gaps(const Document& page, Gaps& gaps);
 /// Leaves out those that end in the future. They come from a clock that was ahead, and cover recorded events.
 Gaps credible(Gaps gaps);
-/// Whether a reader must be told of it. A quick restart is not worth that, since the node catches up afterwards.
+/// Whether a reader must be told of it.
 bool is_notable(const Gap& gap);
 /// Returns the parts of `gaps` that lie in none of `times`.
 Gaps without(Gaps gaps, const Gaps& times);

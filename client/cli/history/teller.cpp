@@ -8,14 +8,14 @@
 #include "client/cli/history/event_pages.hpp"
 #include "client/cli/history/period.hpp"
 #include "client/cli/wording.hpp"
+#include "proto/v1/gaps.hpp"
 
 namespace muster::cli::history {
 namespace {
 
+using v1::complete_gaps_max;
 using Length = std::chrono::milliseconds;
 
-/// GET /v1/history takes so many times in `complete`.
-constexpr std::size_t complete_gaps_max = 20;
 /// The nodes of a new cluster start within this time.
 constexpr std::chrono::minutes common_start_max{1};
 

@@ -4,11 +4,14 @@
 #include <array>
 #include <ranges>
 
+#include "proto/v1/gaps.hpp"
 #include "proto/v1/read_time.hpp"
 #include "server/api/v1/parameters.hpp"
 
 namespace muster::api::v1 {
 namespace {
+
+using muster::v1::complete_gaps_max;
 
 constexpr std::array<std::string_view, 11> history_parameters{"since",         "until",         "service",  "id",
                                                               "address",       "host",          "reserves", "problems",

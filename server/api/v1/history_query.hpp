@@ -16,7 +16,6 @@ struct JsonList;
 namespace muster::api::v1 {
 
 inline constexpr std::size_t history_lines_max = 50'000;
-inline constexpr std::size_t complete_gaps_max = 20;
 
 /// The parameters of GET /v1/history.
 struct HistoryQuery {

@@ -6,6 +6,8 @@
 #include <optional>
 #include <vector>
 
+#include "proto/v1/gaps.hpp"
+#include "server/app/events/events_document.hpp"
 #include "server/app/events/present_outage.hpp"
 #include "server/store/event_file.hpp"
 
@@ -26,8 +28,7 @@ struct Gap {
   Moment until = {};
   Reason reason = Reason::stopped;
 
-  /// Whether a reader must be told of it. A quick restart is not worth that, since the node catches up afterwards.
-  bool is_notable() const { return until - from >= std::chrono::seconds(15) || reason == Reason::not_stored; }
+  bool is_notable() const { return v1::is_notable_gap(until - from, app::to_string(reason)); }
 };
 using Gaps = std::vector<Gap>;
 

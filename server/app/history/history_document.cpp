@@ -53,7 +53,7 @@ void write_coverage(v1::JsonWriter& out, const Coverage& coverage) {
   out.boolean("joined_late", coverage.has_joined_late).key("gaps").open_array();
   for (const Gap& gap : coverage.gaps) {
     out.open_object().time("from", wall_ms_of(gap.from)).time("until", wall_ms_of(gap.until));
-    out.text("reason", to_string(gap.reason)).close_object();
+    out.text("reason", to_string(gap.reason)).boolean("notable", gap.is_notable()).close_object();
   }
   out.close_array();
 }

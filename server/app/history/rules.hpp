@@ -6,11 +6,15 @@
 #include <string>
 #include <vector>
 
+#include "proto/v1/wording.hpp"
 #include "server/app/history/episodes.hpp"
-#include "server/app/history/wording.hpp"
 
 // What the rules for episodes share. They work on pointers, since one service may have all events.
 namespace muster::app::history {
+
+using v1::counted;
+using v1::duration_text;
+using v1::joined;
 
 /// Events of one kind and subject belong together unless they are further apart than this.
 inline constexpr std::chrono::minutes episode_pause{5};

@@ -35,7 +35,7 @@ const PAUSE_FACTOR = 20; // a long history is much work for the node, so the nex
  * @property {Line[]} episodes
  * @property {{episodes: number, summary: number, problems: number}} totals
  * @property {string} since
- * @property {Gap[]} gaps
+ * @property {(Gap & {notable: boolean})[]} gaps
  * @property {string | null} shortfall
  * @property {boolean} reserves_left_out
  * @property {boolean} partial the node cannot read its stored events

@@ -78,7 +78,7 @@ export function rangeChips({ range }) {
 
 /** The console may ask only the node that serves it, so it cannot fill a gap itself. @param {History} history */
 function gapsSentence({ gaps }) {
-  const notable = credible(gaps).filter((gap) => gap.notable);
+  const notable = credible(gaps.filter((gap) => gap.notable));
   const timesOf = (/** @type {boolean} */ isolated) => {
     const own = notable.filter((gap) => gap.isolated === isolated);
     return own.slice(-GAPS).map(({ from, until }) => `from ${clock(from)} to ${clock(Math.ceil(until / 1000) * 1000)}`)

@@ -1,22 +1,31 @@
-#include "server/app/history/wording.hpp"
+#pragma once
 
 #include <array>
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
-namespace muster::app::history {
+// The parts of which a node's history and the CLI make their sentences.
+namespace muster::v1 {
 
-std::string joined(const std::vector<std::string>& parts, std::string_view separator) {
+/// Leaves out empty parts.
+inline std::string joined(const std::vector<std::string>& parts, std::string_view separator = ", ") {
   std::string out;
   for (const std::string& part : parts)
     if (!part.empty()) out.append(out.empty() ? "" : separator).append(part);
   return out;
 }
 
-std::string counted(std::int64_t count, const std::string& noun) {
+/// `1 instance`, `2 instances`.
+inline std::string counted(std::int64_t count, const std::string& noun) {
   return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
 }
 
-std::string duration_text(std::chrono::milliseconds duration) {
+/// Returns the two largest units: `45s`, `3m20s`, `2h`, `5d3h`. Less than a second is `0s`.
+inline std::string duration_text(std::chrono::milliseconds duration) {
   constexpr std::array<std::pair<char, std::int64_t>, 4> units{{{'d', 86'400}, {'h', 3'600}, {'m', 60}, {'s', 1}}};
   std::int64_t rest = duration.count() / 1'000;
   std::string out;
@@ -29,4 +38,4 @@ std::string duration_text(std::chrono::milliseconds duration) {
   return out.empty() ? "0s" : out;
 }
 
-}  // namespace muster::app::history
+}  // namespace muster::v1
