@@ -222,21 +222,6 @@ void Presence::leave() {
                    drain_text(options_) + "; a second SIGTERM skips the wait");
 }
 
-/// The client's cancel has no reason. It follows this one, and covers the case that this one fails. It may go to
-/// another node, which would record a planned stop unless this one has reached it first.
-void Presence::cancel_with_reason(const std::string& reason) const {
-  const RegistrationInfo info = registration_->info();
-  if (!info.acknowledged) return;
-  auto admin = quiet_admin(options_.settings);
-  if (!admin) return;
-  const auto response =
-      admin->request({.method = "DELETE",
-                      .path = Admin::instance_path(info.service, info.id),
-                      .query = {{"incarnation", std::to_string(info.incarnation)}, {"reason", reason}, {"w", "2"}}});
-  constexpr std::chrono::milliseconds time_to_reach_all_nodes{250};
-  if (response) std::this_thread::sleep_for(time_to_reach_all_nodes);
-}
-
 /// A program can fail before a node knows of it. Without a registration, no node would record why.
 void Presence::register_failed_start() {
   if (!registration_ && !was_open_) register_at(options_.instance.address);
@@ -257,8 +242,7 @@ bool Presence::cancel(const std::string& failure) {
   }
   if (!failure.empty() && !lost_ && !leaving()) register_failed_start();
   if (!registration_ || lost_) return true;
-  if (!failure.empty()) cancel_with_reason(failure);
-  const auto cancelled = registration_->cancel(std::chrono::milliseconds(0));  // the client says why it fails
+  const auto cancelled = registration_->cancel(std::chrono::milliseconds(0), failure);  // the client says why it fails
   const RegistrationInfo info = registration_->info();
   if (!info.acknowledged) return true;
   const std::string why = failure.empty() ? "" : ", since " + failure;

@@ -46,7 +46,6 @@ class Presence {
   bool port_is_open(const std::string& address);
   void try_other_address(const std::string& address, const std::vector<std::string>& listening);
   void register_failed_start();
-  void cancel_with_reason(const std::string& reason) const;
   void announce(const RegistrationInfo& info);
   void warn(const std::string& text);
 

@@ -208,6 +208,14 @@ class Process(RegisterTest):
             self.assertEqual((event["cause"], event["by"]), ("cancelled", author))
             self.assertIn("is deregistered", wrapper.log())
 
+    def test_a_crash_sends_one_cancel_so_that_none_without_the_reason_can_overtake_it(self):
+        def answered():
+            lines = self.daemon.get("/metrics").text.splitlines()
+            return sum(float(line.split()[-1]) for line in lines
+                       if line.startswith("muster_http_requests_total") and "cancel" in line)
+        self.assertEqual(self.wrap(program=["sh", "-c", "exit 3"]).wait(), 3)
+        self.assertEqual(answered(), 1)
+
     def test_a_crash_at_the_start_is_recorded(self):
         self.assertEqual(self.wrap(program=["sh", "-c", "exit 3"]).wait(), 3)
         event, = self.daemon.get("/v1/events?limit=1").json()["events"]

@@ -110,8 +110,9 @@ class Registration {
   Result<void> drain(std::chrono::milliseconds calls = std::chrono::seconds(30));
 
   /// Sets the status OUT_OF_SERVICE for this time, and then cancels the registration. It returns when that is done. The
-  /// state is `cancelled` from the beginning. With 0 there is no drain.
-  Result<void> cancel(std::chrono::milliseconds drain);
+  /// state is `cancelled` from the beginning. With 0 there is no drain. Give `failure` only if the program has failed:
+  /// the nodes then record a crash with this reason, and not a planned stop.
+  Result<void> cancel(std::chrono::milliseconds drain, std::string_view failure = {});
 
  private:
   friend class Client;

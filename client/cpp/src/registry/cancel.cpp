@@ -2,10 +2,12 @@
 #include <boost/asio/use_awaitable.hpp>
 
 #include "client/cpp/src/registry/keeper.hpp"
+#include "client/cpp/src/registry/names.hpp"
 
 namespace muster::registry {
 
-void Keeper::leave(Duration drain) {
+void Keeper::leave(Duration drain, std::string_view failure) {
+  if (!failure.empty()) failure_ = failure;
   const Duration now = environment_.now();
   const Duration end = now + drain + engine_.settings.stop_timeout;
   if (is_over() || (give_up_at_ && end >= *give_up_at_)) return;
@@ -55,6 +57,7 @@ boost::asio::awaitable<std::optional<Duration>> Keeper::cancel() {
   Question question;
   question.method = "DELETE";
   question.path = path_ + fence();
+  if (!failure_.empty()) question.path += (fence().empty() ? "?reason=" : "&reason=") + escaped(failure_);
   question.problems = {"unknown-instance", "stale-incarnation", "cancelled"};
   question.deadline = [end = *give_up_at_] { return end; };
   const auto reply = co_await engine_.caller.ask(question, stop_);

@@ -33,8 +33,8 @@ class Keeper final : public Task {
 
   void set_status(Status status);
 
-  /// Starts to drain and to cancel the instance. A second call can only shorten the drain.
-  void leave(Duration drain);
+  /// Starts to drain and to cancel the instance. A second call can only shorten the drain, or name a failure.
+  void leave(Duration drain, std::string_view failure = {});
   /// Returns an error if no node accepted the cancel. Call it when the task has ended.
   Result<void> cancelled() const;
 
@@ -99,6 +99,7 @@ class Keeper final : public Task {
   std::optional<Duration> give_up_at_;      ///< When to give up leaving. Without it the instance stays.
   Duration drain_{0};                       ///< How long the instance is OUT_OF_SERVICE.
   std::optional<Duration> draining_since_;  ///< When a node accepted that status.
+  std::string failure_;                     ///< The reason that the cancel gives, if any.
   bool cancelling_ = false;                 ///< Only the cancel may be sent now.
   bool confirmed_ = true;                   ///< Whether a node accepted the cancel.
   /// Ends all requests but the cancel, when the cancel is due at the latest.

@@ -95,11 +95,11 @@ Result<void> Registration::drain(std::chrono::milliseconds calls) {
                                            std::to_string(calls.count()) + " ms; give them more time, or abandon them");
 }
 
-Result<void> Registration::cancel(std::chrono::milliseconds drain) {
+Result<void> Registration::cancel(std::chrono::milliseconds drain, std::string_view failure) {
   if (core_->forked()) return core_->closed();
   if (core_->on_loop()) return registry::Core::cannot_wait();
   core_->wait([&](std::function<void()> done) {
-    keeper_->leave(registry::limited(drain));
+    keeper_->leave(registry::limited(drain), failure);
     keeper_->ended().then(std::move(done));
   });
   return core_->sync([&] { return keeper_->cancelled(); });
