@@ -6,6 +6,7 @@
 #include <cstdlib>
 #include <iterator>
 #include <memory>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -125,6 +126,7 @@ void ServiceOutages::remember(const Event& event) {
   State& state = place->second;
   const core::WallMs since_ms = event.other_ms.value_or(event.at_ms);
   if (event.cause == cause_number("outage_began")) {
+    told_up_.erase(place->first);
     const OutageCause cause = outage_cause_in(event.finding());
     const bool may_have_failed = excludes_shutdown(cause) || (state.outage && state.outage->may_have_failed);
     state.outage = Outage{{since_ms, cause}, event.at_ms, /*has_worked=*/true};
@@ -141,8 +143,20 @@ void ServiceOutages::remember(const Event& event) {
   if (state.is_empty()) states_.erase(place);
 }
 
-/// After a rollback, 0.6.0 has recorded the recovery of an instance, but not the end of its outage.
 void ServiceOutages::remember_instance(const Event& event) {
+  remember_recovery(event);
+  const std::size_t id = std::hash<std::string_view>()(event.id);
+  auto service = told_up_.find(event.name);
+  if (event.new_status == core::Status::up) {
+    if (service == told_up_.end()) service = told_up_.try_emplace(std::string(event.name)).first;
+    service->second[id] = event.at_ms;
+  } else if (service != told_up_.end() && service->second.erase(id) > 0 && service->second.empty()) {
+    told_up_.erase(service);
+  }
+}
+
+/// After a rollback, 0.6.0 has recorded the recovery of an instance, but not the end of its outage.
+void ServiceOutages::remember_recovery(const Event& event) {
   const auto found = states_.find(event.name);
   if (found == states_.end()) return;
   State& state = found->second;
@@ -171,8 +185,33 @@ void ServiceOutages::note_restored_outages(const core::Node& node, core::WallMs 
   }
 }
 
+/// The snapshot or a peer may know of a removal that the events lack.
+void ServiceOutages::forget_if_left(const core::Change& change) {
+  const auto service = told_up_.find(*change.entry->service);
+  if (change.new_status || service == told_up_.end()) return;
+  const auto instance = service->second.find(std::hash<std::string_view>()(change.entry->id));
+  if (instance != service->second.end() && instance->second <= change.at_ms) service->second.erase(instance);
+}
+
+/// A kill loses the registrations since the last snapshot, and no change tells of that. A service that had no others
+/// is out until their next heartbeat. If none comes, the node would have evicted them by the time its doubt ends.
+void ServiceOutages::note_lost_services(const core::Node& node, core::WallMs now_ms) {
+  for (const auto& [name, instances] : std::exchange(told_up_, {})) {
+    if (!killed_before_ms_ || instances.empty() || node.supply(name).own > 0) continue;
+    std::optional<Outage>& outage = states_[name].outage;
+    if (outage && outage->has_worked) continue;
+    outage = Outage{{std::min(*killed_before_ms_, now_ms), OutageCause::evicted},
+                    std::ranges::max(std::views::values(instances)),
+                    /*has_worked=*/true,
+                    /*is_unconfirmed=*/true,
+                    /*may_have_failed=*/true};
+  }
+}
+
 void ServiceOutages::follow(const core::Node& node, std::span<const core::Change> changes) {
   if (!has_looked_) note_restored_outages(node, killed_before_ms_.value_or(0));
+  if (!told_up_.empty())
+    for (const core::Change& change : changes) forget_if_left(change);
   for (auto first = changes.begin(); first != changes.end();) {
     const std::string& name = *first->entry->service;
     const auto end =
@@ -370,6 +409,7 @@ std::vector<std::string> ServiceOutages::take_events() {
 
 void ServiceOutages::review(const core::Node& node, core::WallMs now_ms, const IsRetired& is_retired) {
   if (!has_looked_) note_restored_outages(node, killed_before_ms_.value_or(0));
+  if (node.state() == core::NodeState::ready) note_lost_services(node, now_ms);
   may_differ_ = true;
   if (node.gauges().isolated) isolated_ms_ = now_ms;
   was_isolated_lately_ = std::chrono::milliseconds(std::abs(now_ms - isolated_ms_)) < renewals_known_within;
@@ -435,7 +475,8 @@ std::vector<PresentOutage> ServiceOutages::present() const {
     PresentOutage one{.service = service, .may_be_hidden = !state.outage && state.told_outage};
     if (const auto& outage = state.outage; outage && (outage->has_worked || outage->cause != OutageCause::starting)) {
       one.outage = *outage;
-      one.cause = words_for(outage->cause).finding;
+      const bool is_lost = outage->is_unconfirmed && outage->cause == OutageCause::evicted;
+      one.cause = is_lost ? Finding::cause_unknown : words_for(outage->cause).finding;
       one.is_unconfirmed = outage->is_unconfirmed;
     }
     if (state.works || one.outage) one.failover = state.failover;

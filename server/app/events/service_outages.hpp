@@ -104,8 +104,11 @@ class ServiceOutages {
 
   ServiceNow look_at(const core::Node& node, const std::string& service, core::WallMs at_ms) const;
   void remember_instance(const Event& event);
+  void remember_recovery(const Event& event);
   bool doubts_restored_data(core::WallMs now_ms) const;
   void note_restored_outages(const core::Node& node, core::WallMs now_ms);
+  void forget_if_left(const core::Change& change);
+  void note_lost_services(const core::Node& node, core::WallMs now_ms);
   void follow_service(const ServiceNow& service, std::span<const core::Change> changes);
   static void note_change(const core::Change& change, bool has_own, Outage& outage);
   static void update_cause(const ServiceNow& service, Outage& outage);
@@ -120,6 +123,9 @@ class ServiceOutages {
 
   const std::uint64_t self_;
   States states_;
+  /// Until the node is ready: the own instances that the events of earlier runs show as UP, and when they last did.
+  /// By service, and then by a hash of the id.
+  std::map<std::string, std::map<std::size_t, core::WallMs>, std::less<>> told_up_;
   std::size_t room_ = EmptyServices::room_min;
   std::optional<core::WallMs> killed_before_ms_;
   bool has_looked_ = false;               ///< at the registry, in this run

@@ -17,9 +17,10 @@ constexpr std::size_t services_named_max = 20;
 constexpr std::size_t causes_in_order_max = 3;
 
 /// Each continues "its instances".
-constexpr std::array<std::pair<Finding, std::string_view>, 8> cause_words{{
+constexpr std::array<std::pair<Finding, std::string_view>, 9> cause_words{{
     {Finding::failed, "failed"},
     {Finding::evicted, "were evicted"},
+    {Finding::cause_unknown, "have been missing since this node was killed"},
     {Finding::no_response, "did not respond"},
     {Finding::preserved, "sent no heartbeats"},
     {Finding::reported_down, "reported DOWN"},

@@ -210,6 +210,31 @@ class OldSnapshot(HistoryTest):
         self.assertIn("at an unknown time; back after at most", lost["text"])
 
 
+class LostRegistrations(HistoryTest):
+    def test_a_service_whose_instances_a_kill_has_lost_is_out_until_they_return(self) -> None:
+        node = self.start_node(NO_SNAPSHOTS)
+        send(node, (report(service, "old", "UP") for service in ("deployed", "back", "job", "grown")))
+        node.delete(path("back", "old"))
+        node.stop()
+        node.restart()
+        lost = {"back": "old", "deployed": "new", "first": "new"}
+        for service, name in (lost | {"grown": "new", "job": "new"}).items():
+            register(node, service, name)
+        left = ("deployed", "old"), ("job", "old"), ("job", "new")
+        send(node, (("DELETE", path(service, name), None) for service, name in left))
+        self.wait_until_stored(node)
+        node.crash()
+        node.restart()
+        lost["other"] = "marker"
+        self.soon(lambda: self.assertEqual({name: sorted(services) for name, services in alerts(node).items()},
+                                           {"MusterServiceDown": list(lost), "MusterServiceStopped": ["job"]}))
+        self.assertEqual(self.agrees(node), len(lost))
+        self.assertIn("have been missing since this node was killed", episodes(node, "outage")[-1]["text"])
+        for service, name in lost.items():
+            register(node, service, name)
+        self.assertEqual((episodes(node, "outage"), alerts(node)), ([], {"MusterServiceStopped": ["job"]}))
+
+
 class Sizes(HistoryTest):
     def test_thousands_of_services_without_instances_stay_out_at_every_node(self) -> None:
         nodes = self.enterContext(cluster.Cluster(2, "[limits]\nevents = 100\ntombstones = 10\n"))
