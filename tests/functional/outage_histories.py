@@ -107,8 +107,10 @@ SUMMARIES = {
         [event(0, "a", "changed", "UP", "DOWN"), began(0, "reported_down"), leaves(3, "a", "DOWN"),
          repeated(3, 0, "deregistered"), began(0, "drained", service="t"), ended(90, 0, "retired"),
          ended(90, 0, "retired", service="t")], [],
-        [f"stopped s: it was stopped for 1m30s, {LEFT}; no instance returned, and it was retired",
-         "deregistered s: a"]),
+        [f"stopped s: it was stopped for 1m30s, {LEFT}; no instance returned, and it was retired"]),
+    "the end of a job is one line, but an earlier deregistration keeps its own": (
+        [leaves(0, "a"), leaves(900, "b"), began(900, "deregistered")], [],
+        ["deregistered s: a", f"stopped s: it has been stopped for 11h45m, {LEFT}"]),
     "a service that has deregistered is stopped, and not out": (
         [*outage(0, 20, "deregistered"), *outage(60, 100, "deregistered"), began(0, "deregistered", service="t")], [],
         [f"stopped s: it was stopped 2 times, for 1m in all, {LEFT}",

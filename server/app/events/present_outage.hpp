@@ -18,6 +18,8 @@ struct PresentOutage {
   bool is_unconfirmed = false;
   /// The instances seem to work since the node has started, but it may not have found their failure again yet.
   bool may_be_hidden = false;
+  /// Its instances have deregistered, but it has callers or may have failed. See StoppedServices.
+  bool is_missed = false;
 };
 
 }  // namespace muster::app

@@ -478,6 +478,7 @@ std::vector<PresentOutage> ServiceOutages::present() const {
       const bool is_lost = outage->is_unconfirmed && outage->cause == OutageCause::evicted;
       one.cause = is_lost ? Finding::cause_unknown : words_for(outage->cause).finding;
       one.is_unconfirmed = outage->is_unconfirmed;
+      one.is_missed = outage->may_have_failed;
     }
     if (state.works || one.outage) one.failover = state.failover;
     if (one.outage || one.failover || one.may_be_hidden) out.push_back(std::move(one));

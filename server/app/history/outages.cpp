@@ -107,6 +107,19 @@ void add_downtime(ServiceEvents& service, std::span<const Interval> run, const G
     add_failback(service, *last_failover, last_failover->until);
 }
 
+/// A stop also tells of the deregistrations that have brought it about.
+void add_stops(ServiceEvents& service, std::span<const Interval> stops, bool is_missed, const Gaps& gaps) {
+  for (Episode& one : service.episodes) {
+    const auto stop = std::ranges::lower_bound(stops, one.until, {}, &Interval::until);
+    if (one.kind == "deregistered" && stop != stops.end() && stop->from <= one.until) one.is_detail = true;
+  }
+  for (const auto run : groups_of(stops, flap_pause)) {
+    Episode& episode = add_run(service, run, "stopped");
+    episode.is_problem = is_missed && run.back().is_open;
+    episode.text = stop_text(downtime_of(service, run, gaps));
+  }
+}
+
 }  // namespace
 
 void add_outages(ServiceEvents& service, std::span<const OutageEvent> events, const PresentOutage* present,
@@ -127,8 +140,7 @@ void add_outages(ServiceEvents& service, std::span<const OutageEvent> events, co
   }
   for (const auto run : groups_of(told, flap_pause)) add_downtime(service, run, coverage.gaps);
   if (!unconfirmed.empty()) add_downtime(service, unconfirmed, {});
-  for (const auto run : groups_of(stops, flap_pause))
-    add_run(service, run, "stopped").text = stop_text(downtime_of(service, run, coverage.gaps));
+  add_stops(service, stops, present != nullptr && present->is_missed, coverage.gaps);
 }
 
 }  // namespace muster::app::history

@@ -110,7 +110,7 @@ std::vector<Episode> summary_of(const std::vector<Episode>& episodes, const Text
   });
   std::ranges::sort(rest);
   const auto key_of = [](const Episode& one) {
-    return std::tuple(one.kind, one.remark, one.is_open, brings_version(one),
+    return std::tuple(one.kind, one.remark, one.is_open, one.is_problem, brings_version(one),
                       one.downtime && one.kind != "failback" ? one.downtime->pattern() : 0U);
   };
   for_each_burst(std::move(rest), episode_pause, key_of, [&](Burst<Episode> group) {
@@ -121,6 +121,7 @@ std::vector<Episode> summary_of(const std::vector<Episode>& episodes, const Text
   });
   for (Episode& line : lines) {
     if (line.kind == "drained" && line.is_open) line.text += "; no end is recorded";
+    if (line.kind == "stopped" && line.is_problem) line.text += "; callers remain, or a failure came first";
     if (line.is_in_gap) line.text += " (events may be missing)";
   }
   std::ranges::sort(lines, [](const Episode& a, const Episode& b) {

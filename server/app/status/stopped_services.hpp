@@ -24,6 +24,8 @@ class StoppedServices {
   void review(const core::Node& node, core::Monotonic now, core::WallMs now_ms);
   /// For a service without instances.
   bool contains(std::string_view service) const;
+  /// Whether the last review has found the service deregistered, but not stopped.
+  bool rules_out(std::string_view service) const { return may_be_stopped_.contains(service) && !contains(service); }
 
  private:
   const EventHistory& history_;

@@ -302,7 +302,10 @@ class FalseAlarms(HistoryTest):
             self.assertEqual(node.get("/metrics").text.count("\nmuster_service_stopped{"), 3)
         self.assertCountEqual(
             [(one["kind"], one["service"], one["problem"]) for one in episodes(first, "outage", "stopped")],
-            [("outage", "broken", True), *(("stopped", name, False) for name in ("job", "pay", "spring", "drained"))])
+            [("outage", "broken", True), ("stopped", "pay", True),
+             *(("stopped", name, False) for name in ("job", "spring", "drained"))])
+        self.nodes = url(first)
+        self.assertRegex(self.muster("history", "--problems").stdout, "stopped +pay .*; callers remain")
         register(first, "job", "a", status="STARTING")
         self.assertEqual(self.agrees(first), 2)
         register(first, "job", "a")
