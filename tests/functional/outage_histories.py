@@ -50,6 +50,10 @@ SUMMARIES = {
          *outage(4600, 4600, "drained")], [],
         [f"! outage s: it was out 9 times, for 3m in all, because its instances failed or were evicted; {NOBODY}",
          "! outage s: it was out for less than a second, because its instances were drained or out of service"]),
+    "a restart is routine if it is over within a second": (
+        [*outage(0, 0, "starting"), *outage(0, 2, "starting", service="t")], [],
+        [f"! outage t: it was out for 2s, because its instances were starting; {NOBODY}",
+         "outage s: it was out for less than a second, because its instances were starting"]),
     "a hang": (
         outage(0, 240, "no_response"), [],
         [("! outage s: it was out for 4m, because its instances did not respond; callers still got the silent "

@@ -9,6 +9,9 @@
 namespace muster::app::history {
 namespace {
 
+/// An instance that restarts unnoticed is STARTING for a moment, which is routine.
+constexpr std::chrono::seconds quick_restart_max{1};
+
 /// Divides the time of an outage by what its callers got.
 void add_callers_fate(const ServiceEvents& service, const Interval& outage, std::span<const Interval* const> failovers,
                       Downtime& sum) {
@@ -100,8 +103,10 @@ void add_downtime(ServiceEvents& service, std::span<const Interval> run, const G
   Episode& episode = add_run(service, run, last_failover != run.rend() ? "failover" : "outage");
   const Downtime& downtime = *(episode.downtime = std::make_shared<const Downtime>(downtime_of(service, run, gaps)));
   episode.text = downtime_text(downtime);
-  episode.is_problem = downtime.outages > 0 || !is_abandonment(downtime.ending);
   episode.is_open = downtime.is_out || downtime.is_on_reserve;
+  const bool is_quick_restart = !episode.is_open && downtime.causes == std::vector{Finding::starting} &&
+                                downtime.out + downtime.beside_own < quick_restart_max;
+  episode.is_problem = !is_quick_restart && (downtime.outages > 0 || !is_abandonment(downtime.ending));
   if (last_failover != run.rend() && !last_failover->is_open && last_failover->ending == Finding::none &&
       !downtime.may_be_hidden)
     add_failback(service, *last_failover, last_failover->until);
