@@ -70,6 +70,8 @@ class Tellers {
 
 Tellers::Tellers(Session& session, const Arguments& arguments) : arguments_(arguments) {
   const Period period = period_of(arguments);
+  if (period.since && is_ahead(*period.since))
+    throw Failure(exit_usage, "--since (" + clock_text(*period.since) + ") is in the future");
   until_ = period.until;
   since_ = period.since.value_or(until_.value_or(current_moment()) - std::chrono::hours(24));
   session.prefer_ready_node();

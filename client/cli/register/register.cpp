@@ -12,6 +12,7 @@
 #include "client/cli/variables.hpp"
 #include "client/cpp/src/registry/names.hpp"
 #include "muster/client.hpp"
+#include "proto/model/reserve_threshold.hpp"
 
 namespace muster::cli {
 
@@ -65,7 +66,11 @@ RegisterOptions register_options(const Arguments& arguments) {
   instance.id = arguments.has("--id") ? arguments.text("--id") : usual_id(arguments, options);
   if (const auto valid = registry::check_instance_id(instance.id); !valid) throw Failure(valid.error());
   instance.zone = arguments.text("--zone");
-  for (const auto& [key, value] : arguments.pairs("--meta")) instance.metadata[key] = value;
+  for (const auto& [key, value] : arguments.pairs("--meta")) {
+    if (const auto error = model::check_reserve_threshold(key, value))
+      throw Failure(exit_usage, "--meta " + key + " " + error->message);
+    instance.metadata[key] = value;
+  }
   if (const auto lease = arguments.duration("--lease")) {
     instance.lease_duration = std::chrono::ceil<std::chrono::seconds>(*lease);
     instance.lease_interval = instance.lease_duration / renewals_in_a_lease;

@@ -38,7 +38,7 @@ std::optional<Problem> read_event_time(const std::string& name, std::string_view
 }
 
 std::optional<Problem> read_event_text(const std::string& name, std::string value, std::optional<std::string>& out) {
-  if (value.empty()) return query_problem(name, name + " must not be empty; leave it out to get all events.");
+  if (value.empty()) return query_problem(name, name + " must not be empty; leave it out to get everything.");
   out = std::move(value);
   return std::nullopt;
 }
