@@ -54,6 +54,22 @@ class Searching(ConsoleTest):
         self.assertEqual((len(rows), len({one["id"] for one in rows})), (113, 113))
         self.assertEqual(self.node.put(path_of("web", "w999"), rows[1]).status, 200)  # a row can be sent back
 
+    def test_an_address_comes_before_a_value_that_equals_it_and_the_end_of_a_value_is_not_exact(self) -> None:
+        register(self.node, "web", "a", address="10.9.1.10", metadata={"args": "shard=42"}, status="DOWN")
+        register(self.node, "web", "b", address="10.9.2.1", metadata={"peer": "10.9.1.1"}, status="DOWN")
+        register(self.node, "web", "c", address="10.9.1.1", metadata={"args": "x=42", "shard": "42"})
+        tab = self.open("#/instances?q=10.9.1.1", "2 exact matches come first.")
+        self.assertEqual([row.split()[2:6] for row in rows_of(tab)], [
+            ["c", "Exact", "match:", "10.9.1.1"], ["b", "Exact", "match:", "peer=10.9.1.1"],
+            ["a", "Partial", "match:", "10.9.1.10"]])
+        tab.go("#/instances?q=42", "1 exact match comes first.", "Exact match: shard=42",
+               "Partial match: args=shard=42")
+        pages, after = [], ""
+        while after is not None:
+            page = done(self.node.get(f"/v1/instances?q=10.9.1.1&order=match&limit=1&after={after}")).json()
+            pages, after = pages + [one["id"] for one in page["instances"]], page["next"]
+        self.assertEqual(pages, ["c", "b", "a"])
+
     def test_a_match_in_long_metadata_is_shown_as_text(self) -> None:
         padding = {f"a{number:02}": "x" * 200 for number in range(25)}
         register(self.node, "web", "long", metadata={**padding, "z": "y" * 150 + "<b>(needle)"})

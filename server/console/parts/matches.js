@@ -27,7 +27,7 @@ function bestMatch(fields, text) {
     .map(({ 0: match, index, input }) =>
       ({ before: input.slice(0, index), match, after: input.slice(index + match.length) }));
   const rest = (/** @type {typeof matches[0]} */ { before, after }) =>
-    (!after && /(^|=)$/.test(before) ? 0 : before.length + after.length);
+    (!after && /^[^=]*=$/.test(before) ? 0.5 : before.length + after.length); // a whole value is second best
   return matches.sort((a, b) => rest(a) - rest(b))[0];
 }
 

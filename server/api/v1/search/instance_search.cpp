@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstdint>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -20,6 +21,10 @@ SegmentRows row_range(std::size_t begin, std::size_t end) {
   return ~SegmentRows() >> (core::Segment::instances_max - (end - begin)) << begin;
 }
 
+/// How well a row matches the words, the best first. An address is a field, but may also be a value of metadata.
+enum class Match : std::uint8_t { field, value, part };
+constexpr std::size_t match_kinds = 3;
+
 /// Narrows the rows of each segment by their service, their exact values, their state and their text. The cheapest
 /// comes first.
 class InstanceSearch {
@@ -34,11 +39,11 @@ class InstanceSearch {
   SegmentRows by_facts(const core::LeasedSegment& leased, const SegmentFacts& facts) const;
   SegmentRows matches(const core::LeasedSegment& leased, const SegmentFacts& facts) const;
   std::size_t first_row_after_cursor(const core::Segment& segment) const;
-  std::size_t rank_of(const InstanceFacts& facts, bool is_exact) const {
+  std::size_t rank_of(const InstanceFacts& facts, Match match) const {
     if (query_.order == PageOrder::name) return 0;
     // A suspected instance may be healthy, but it needs an operator as much as a failing one.
     const std::size_t by_health = facts.suspected ? 0 : static_cast<std::size_t>(facts.health());
-    return query_.order == PageOrder::match && !is_exact ? instance_healths.size() + by_health : by_health;
+    return by_health + (query_.order == PageOrder::match ? std::to_underlying(match) * instance_healths.size() : 0);
   }
   bool has_room_for(std::size_t rank) const {
     return rank >= query_.after.rank && by_rank_[rank].size() <= query_.limit;
@@ -47,7 +52,7 @@ class InstanceSearch {
   const InstanceQuery& query_;
   Conditions conditions_;
   Findings findings_;
-  std::array<std::vector<FoundInstance>, 2 * instance_healths.size()> by_rank_;
+  std::array<std::vector<FoundInstance>, match_kinds * instance_healths.size()> by_rank_;
 };
 
 InstanceSearch::InstanceSearch(const RegistryMoment& moment, const InstanceQuery& query) : query_(query) {
@@ -117,11 +122,14 @@ void InstanceSearch::add(const core::LeasedSegment& leased) {
   if (rows.none()) return;
   const std::size_t first_new = first_row_after_cursor(segment);
   const bool ranks_matches = query_.order == PageOrder::match && !query_.words.empty();
-  const SegmentRows exact = ranks_matches ? facts.text().equal_to(query_.words, rows) : SegmentRows();
+  const SegmentRows exact =
+      ranks_matches ? facts.text().equal_to(query_.words, rows, /*or_values=*/true) : SegmentRows();
+  const SegmentRows as_field = exact.any() ? facts.text().equal_to(query_.words, exact, /*or_values=*/false) : exact;
   findings_.exact += exact.count();
   const auto may_be_shown = [&](const SegmentFacts::Alike& alike) {
-    return has_room_for(rank_of(alike.facts, /*is_exact=*/false)) ||
-           (exact.any() && has_room_for(rank_of(alike.facts, /*is_exact=*/true)));
+    return has_room_for(rank_of(alike.facts, Match::part)) ||
+           (exact.any() && has_room_for(rank_of(alike.facts, Match::value))) ||
+           (as_field.any() && has_room_for(rank_of(alike.facts, Match::field)));
   };
   const bool only_counts = leased.marks->empty() && std::ranges::none_of(facts.alike(), may_be_shown);
   std::vector<ServiceMatches>& services = findings_.services;
@@ -133,7 +141,7 @@ void InstanceSearch::add(const core::LeasedSegment& leased) {
       if (!rows[row]) continue;
       const InstanceFacts found = facts.row(leased, row);
       counts.add(found);
-      const std::size_t rank = rank_of(found, exact[row]);
+      const std::size_t rank = rank_of(found, as_field[row] ? Match::field : exact[row] ? Match::value : Match::part);
       if (has_room_for(rank) && (rank != query_.after.rank || row >= first_new))
         by_rank_[rank].push_back({segment.entries[row].get(), found, leased.mark(row), rank, exact[row]});
     }

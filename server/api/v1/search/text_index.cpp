@@ -96,26 +96,28 @@ SegmentRows TextIndex::rows_with(std::string_view word) const {
   return rows;
 }
 
-SegmentRows TextIndex::rows_with_field(const std::string& field) const {
+SegmentRows TextIndex::rows_with_field(const std::string& field, bool or_value) const {
   const std::string line_end = field + '\n';
   SegmentRows rows;
   std::size_t row = 0;
   for (std::size_t at = find_word(text_, line_end, 0); at < text_.size();
        at = find_word(text_, line_end, at + line_end.size())) {
     while (ends_[row] <= at) ++row;
-    if (at == 0 || text_[at - 1] == '\n' || text_[at - 1] == '=') rows.set(row);
+    const std::size_t line = text_.rfind('\n', at) + 1;  // npos becomes 0
+    const std::string_view before = std::string_view(text_).substr(line, at - line);
+    if (before.empty() || (or_value && before.find('=') == before.size() - 1)) rows.set(row);
   }
   return rows;
 }
 
-SegmentRows TextIndex::equal_to(const std::vector<std::string>& words, SegmentRows rows) const {
+SegmentRows TextIndex::equal_to(const std::vector<std::string>& words, SegmentRows rows, bool or_values) const {
   std::vector<SegmentRows> with_first(words.size() + 1);  // by a number of words, the rows that account for those
   with_first.at(0) = rows;
   for (std::size_t begin = 0; begin < words.size(); ++begin) {
     std::string field;
     for (std::size_t end = begin; end < words.size() && with_first[begin].any(); ++end) {
       field.append(end > begin ? " " : "").append(words[end]);
-      with_first[end + 1] |= with_first[begin] & rows_with_field(field);
+      with_first[end + 1] |= with_first[begin] & rows_with_field(field, or_values);
     }
   }
   return with_first.back();

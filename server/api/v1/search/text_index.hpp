@@ -23,13 +23,14 @@ class TextIndex {
 
   /// Returns those of `rows` that contain each of the words. Words must be folded.
   SegmentRows containing(const std::vector<std::string>& words, SegmentRows rows) const;
-  /// Returns those of `rows` in which each word is a whole field or metadata value, alone or with its neighbours. So
-  /// `eu-a team=team 3` matches an instance with that zone and that entry, but none with `team=team 30`.
-  SegmentRows equal_to(const std::vector<std::string>& words, SegmentRows rows) const;
+  /// Returns those of `rows` in which each word is a whole field, alone or with its neighbours. So `eu-a team=team 3`
+  /// matches an instance with that zone and that entry, but none with `team=team 30`. With `or_values`, the whole value
+  /// of an entry counts too.
+  SegmentRows equal_to(const std::vector<std::string>& words, SegmentRows rows, bool or_values) const;
 
  private:
   SegmentRows rows_with(std::string_view word) const;
-  SegmentRows rows_with_field(const std::string& field) const;
+  SegmentRows rows_with_field(const std::string& field, bool or_value) const;
 
   std::string text_;
   std::vector<std::size_t> ends_;  ///< where each row ends in `text_`
