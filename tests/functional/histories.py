@@ -118,6 +118,15 @@ CASES = {
          {**node(110, "n1", "started", 100), "reason": RESTORED, "finding": "restored"}],
         ["rolling restart 2 nodes: n1, n2 shut down and came back, one after the other",
          "node shut down n1: back after 10s", f"restore n1: {RESTORED}"]),
+    "a stop of all nodes is no part of the restart before it": (
+        [node(50, "n2", "left"), node(55, "n2", "back"), node(110, "n1", "started", 100), node(111, "n2", "back", 100),
+         node(111, "n3", "back", 100)],
+        ["node shut down n2: back after 5s", "node shut down n1: back after 10s; down at the same time: n2, n3"]),
+    "nor is it if this node has seen the others leave": (
+        [node(50, "n1", "left"), node(55, "n1", "back"), node(99, "n2", "left"), node(110, "n1", "started", 100),
+         node(111, "n2", "back")],
+        ["node shut down n1: back after 5s", "node shut down n2: back after at most 12s",
+         "node shut down n1: back after 10s"]),
     "nodes that are away together do not roll": (
         [node(0, "n2", "left"), node(1, "n3", "left"), node(9, "n2", "back"), node(9, "n3", "back")],
         ["node shut down n2: back after 9s", "node shut down n3: back after 8s"]),

@@ -134,17 +134,36 @@ void EventHistory::add(const core::NodeChange& change, core::WallMs at_ms) {
     present_nodes_.erase(change.node);
   else if (!present_nodes_.insert(change.node).second)
     seen.known = true;  // a node that restarts without its data has another id
+  first_links_.erase(change.node);
   Event event = EventMaker::of(seen, at_ms);
   event.node = settings_.self.node;
   if (event.cause == cause_number("node_joined")) {
-    if (told_.is_away(event))
+    if (told_.is_away(event)) {
       event.cause = cause_number("node_back");
-    else if (!has_missed_a_node_ && at_ms - settings_.started_ms < first_links_ms)
+    } else if (!has_missed_a_node_ && at_ms - settings_.started_ms < first_links_ms) {
+      if (told_.until_ms() != 0) first_links_.insert(change.node);
       return;
+    }
   } else {
     has_missed_a_node_ = true;
   }
   record(event, ToldEvents::Source::other);
+}
+
+/// A boot number is the time of the start, unless a clock was wrong.
+void EventHistory::note_starts(std::span<const core::PeerView> peers, core::WallMs now_ms) {
+  for (const core::PeerView& peer : peers) {
+    if (!peer.reachable || first_links_.erase(peer.address) == 0) continue;
+    if (std::cmp_less_equal(peer.origin.boot, told_.until_ms()) || std::cmp_greater(peer.origin.boot, now_ms)) continue;
+    Event back{.at_ms = now_ms,
+               .node = settings_.self.node,
+               .cause = cause_number("node_back"),
+               .scope = core::ScopeKind::home,
+               .other_ms = told_.until_ms(),
+               .name = peer.address,
+               .reason = "it was down together with this node"};
+    record(back, ToldEvents::Source::other);
+  }
 }
 
 void EventHistory::record(Event& event, ToldEvents::Source source, const core::Entry* before) {

@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -50,6 +51,9 @@ class EventHistory : public parts::Reporter {
   void add(const core::Change& change);
   void add(const core::PreservationChange& change, core::WallMs at_ms);
   void add(const core::NodeChange& change, core::WallMs at_ms);
+  /// Call it once a second. It records which peers have started since this node's earlier run, and so were down with
+  /// it.
+  void note_starts(std::span<const core::PeerView> peers, core::WallMs now_ms);
   /// Records what outages() has to tell, unless add() has attached that to the change that has caused it.
   void record_events_of_services();
   /// A node that is cut off misses what happens at the others, so that time becomes a gap.
@@ -110,6 +114,7 @@ class EventHistory : public parts::Reporter {
   boost::asio::steady_timer timer_;
   std::uint64_t seconds_ = 0;
   std::set<std::string> present_nodes_;  ///< the addresses of those that have connected, and were not missed since
+  std::set<std::string> first_links_;    ///< those that connected at the start without an event, until note_starts()
   bool has_missed_a_node_ = false;       ///< in this run; one without a data directory then returns as a new node
 };
 

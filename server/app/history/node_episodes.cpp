@@ -2,6 +2,7 @@
 #include <functional>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "server/app/history/rules.hpp"
 
@@ -19,6 +20,7 @@ struct Absence {
   bool is_own = false;
   bool is_over = false;
   bool is_rough = false;  ///< it may have been shorter, as when this node was away meanwhile and missed the return
+  std::vector<std::string> companions = {};  ///< of an own absence: the nodes that were down too, unseen by this one
 };
 
 std::vector<Absence> absences_in(const std::vector<RegistryEvent>& events, const Gaps& gaps) {
@@ -27,10 +29,12 @@ std::vector<Absence> absences_in(const std::vector<RegistryEvent>& events, const
     if (gap.reason == Gap::Reason::stopped) stops.insert(gap.from);
   std::vector<Absence> out;
   std::map<std::string, std::size_t> open;
+  std::optional<std::size_t> own;  // the latest
   for (const auto& [at, away_since, cause, node, id, finding, reason] : events) {
     const Moment from = away_since.value_or(at);
     if (cause == cause_number("node_started") && away_since) {
       const bool is_orderly = stops.contains(from);
+      own = out.size();
       out.push_back({from, at, node, is_orderly, true, true, !is_orderly});
       for (const auto& other : open) out[other.second].is_rough = true;
     } else if (cause == cause_number("node_left") || cause == cause_number("node_unreachable")) {
@@ -41,6 +45,8 @@ std::vector<Absence> absences_in(const std::vector<RegistryEvent>& events, const
       out[found->second].until = at;
       out[found->second].is_over = true;
       open.erase(found);
+    } else if (cause == cause_number("node_back") && own && away_since == out[*own].from) {
+      out[*own].companions.push_back(node);
     }
   }
   std::ranges::stable_sort(out, {}, &Absence::from);
@@ -65,6 +71,7 @@ Episode episode_of_absence(const Absence& one, Moment now) {
   std::string end = one.is_over ? back + duration_text(one.until - one.from) : "no return is recorded";
   const bool is_untimed = one.is_over && one.until > now + clock_adjustment_max;
   if (is_untimed) end = "back at an unknown time, since the clock was ahead";
+  if (!one.companions.empty()) end += "; down at the same time: " + joined(one.companions);
   const Moment from = one.is_own && !one.is_orderly && !is_untimed ? one.until : one.from;
   Episode out = of_registry(from, is_untimed ? one.from : one.until, one.is_orderly ? "node shut down" : "node lost",
                             one.node, (one.is_orderly ? "" : loss) + end);
@@ -93,11 +100,19 @@ void add_incidents(const std::vector<RegistryEvent>& events, std::vector<Episode
   });
 }
 
-/// Divides orderly restarts into rounds, in each of which a node restarts only once.
+/// Divides orderly restarts into rounds, in each of which a node restarts only once. A node that was down
+/// together with another is a round of its own.
 std::vector<std::vector<Absence>> rounds_of(const std::vector<Absence>& restarts) {
   std::vector<std::vector<Absence>> out;
-  for (const Absence& one : restarts) {
-    if (out.empty() || one.from - out.back().back().from > episode_pause ||
+  Moment last_return = Moment::min();
+  bool follows_lone_restart = false;
+  for (auto place = restarts.begin(); place != restarts.end(); ++place) {
+    const Absence& one = *place;
+    const bool is_alone = one.companions.empty() && one.from >= last_return &&
+                          (place + 1 == restarts.end() || place[1].from >= one.until);
+    last_return = std::max(last_return, one.until);
+    if (!std::exchange(follows_lone_restart, is_alone) || !is_alone ||
+        one.from - out.back().back().from > episode_pause ||
         std::ranges::count(out.back(), one.node, &Absence::node) > 0)
       out.emplace_back();
     out.back().push_back(one);
@@ -119,15 +134,14 @@ void add_registry_episodes(const std::vector<RegistryEvent>& events, const Cover
     }
   }
   for (const auto& round : rounds_of(restarts)) {
-    const auto overlap = [](const Absence& one, const Absence& next) { return next.from < one.until; };
-    if (round.size() > 1 && std::ranges::adjacent_find(round, overlap) == round.end()) {
+    if (round.size() > 1) {
       const std::string nodes = few_names(round, [](const Absence& one) { return one.node; }, std::identity());
       out.push_back(of_registry(round.front().from, round.back().until, "rolling restart",
                                 counted(std::ssize(round), "node"),
                                 nodes + " shut down and came back, one after the other"));
       out.back().is_problem = false;
     } else {
-      for (const Absence& one : round) out.push_back(episode_of_absence(one, coverage.now));
+      out.push_back(episode_of_absence(round.front(), coverage.now));
     }
   }
 }

@@ -149,6 +149,7 @@ void Alerts::review(bool retirements_changed) {
     return retirements_.covers(peer::RetiredKind::service, service, seen_ms);
   });
   events_.history().record_events_of_services();
+  events_.history().note_starts(facts.peers, Clock::wall_ms());
   if (registry_.ready()) {  // after a restart, no change may have told that they are empty
     for (const api::v1::GoneService& service : events_.history().outages().empty_services(registry_.core()))
       events_.empty_services().adopt(service);

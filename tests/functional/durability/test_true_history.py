@@ -235,6 +235,35 @@ class LostRegistrations(HistoryTest):
         self.assertEqual((episodes(node, "outage"), alerts(node)), ([], {"MusterServiceStopped": ["job"]}))
 
 
+class Restarts(HistoryTest):
+    def test_a_stop_of_all_nodes_names_them_and_is_no_rolling_restart(self) -> None:
+        first, *others = nodes = self.enterContext(cluster.Cluster(3))
+        others[0].stop()
+        others[0].restart()
+        nodes.wait_linked()
+        for node in nodes:
+            node.stop()
+        for node in nodes:
+            node.restart(wait_ready=False)
+        nodes.wait_linked()
+
+        def companions() -> list[str]:
+            text = "".join(one["text"] for one in episodes(first, "node shut down"))
+            return text.partition("down at the same time: ")[2].split(", ")
+        self.soon(lambda: self.assertCountEqual(companions(), [node.address for node in others]))
+        self.assertEqual(episodes(first, "rolling restart"), [])
+
+    def test_nodes_that_restart_in_turn_were_not_down_together(self) -> None:
+        nodes = self.enterContext(cluster.Cluster(3))
+        for node in nodes:
+            node.stop()
+            node.restart()
+            nodes.wait_linked()
+        for node in nodes:
+            node.get("/v1/alerts")
+            self.assertEqual([one["subject"] for one in episodes(node, "rolling restart")], ["3 nodes"])
+
+
 class Sizes(HistoryTest):
     def test_thousands_of_services_without_instances_stay_out_at_every_node(self) -> None:
         nodes = self.enterContext(cluster.Cluster(2, "[limits]\nevents = 100\ntombstones = 10\n"))
