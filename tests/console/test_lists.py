@@ -100,6 +100,32 @@ class Searching(ConsoleTest):
         self.assertEqual(tab.value("Filter the hosts"), "")
 
 
+class Overview(ConsoleTest):
+    def test_stopped_services_are_not_out(self) -> None:
+        for number in range(9):
+            register(self.node, f"job{number}", "a")
+            done(self.node.delete(path_of(f"job{number}", "a")))
+        tab = self.open("", "9 services are stopped")
+        for number in range(4):
+            register(self.node, f"db{number}", "a", status="DOWN")
+        tab.sees("2 more services are out", "9 services are stopped", absent=["with an outage"])
+        self.assertRegex(tab.text(), r"It has been out for \d+s, since")
+        self.assertEqual(tab.barriers(), [])
+        tab.click("6 more stopped")
+        tab.sees("job0", "job8", absent=["db0"])
+
+    def test_a_list_that_is_cut_short_leads_to_the_rest(self) -> None:
+        for number in range(8):
+            register(self.node, f"spare{number}", "a", **RESERVE)
+            register(self.node, f"loop{number}", "steady")
+            for status in ("UP", "DOWN") * 3 + ("UP",):
+                register(self.node, f"loop{number}", "a", status=status)
+        tab = self.open("", "Also flapping: ", *(f"loop{number}" for number in range(8)))
+        self.assertEqual(tab.barriers(), [])
+        tab.click("2 more on reserve")
+        tab.sees("spare0", "spare7", absent=["loop0"])
+
+
 class Reserves(ConsoleTest):
     def test_a_service_whose_reserves_have_failed_says_that_it_has_no_cover(self) -> None:
         register(self.node, "db", "own")

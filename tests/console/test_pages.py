@@ -317,7 +317,7 @@ class Acting(ConsoleTest):
         self.assertTrue(tab.has_focus("Reason"))
         tab.type("kernel update")
         tab.press("Enter")
-        tab.sees("Drained 3 instances.", "kernel update. Ends at", "(in 1 h)")
+        tab.sees("Drained 3 instances.", "kernel update. Ends at", "(in 59m")
         self.assertEqual(self.drained(), ["catalog-2", "orders-2", "payments-2"])
         self.assertTrue(tab.has_focus("Drain host…"))
         tab.sees("Drained orders / orders-2", within=".timeline")

@@ -20,14 +20,13 @@ export function count(value, one, many = `${one}s`) {
   return `${number(value)} ${value === 1 ? one : many}`;
 }
 
-/** "40 s", "12 min", "3 h 5 min", "4 days". @param {number} ms */
+/** The two largest units, as in the history and the CLI: "45s", "3m20s", "2h", "5d3h". @param {number} ms */
 export function duration(ms) {
-  const seconds = Math.max(0, Math.round(ms / 1000));
-  const minutes = Math.round(seconds / 60);
-  if (seconds < 120) return `${seconds}\u00a0s`;
-  if (minutes < 60) return `${minutes}\u00a0min`;
-  if (minutes < 48 * 60) return `${Math.floor(minutes / 60)}\u00a0h${minutes % 60 ? ` ${minutes % 60}\u00a0min` : ''}`;
-  return `${Math.round(minutes / (24 * 60))} days`;
+  const seconds = Math.floor(ms / 1000);
+  const parts = [[Math.floor(seconds / 86_400), 'd'], [Math.floor(seconds / 3600) % 24, 'h'],
+    [Math.floor(seconds / 60) % 60, 'm'], [seconds % 60, 's']].map(([n, unit]) => (n ? `${n}${unit}` : ''));
+  const first = parts.findIndex(Boolean);
+  return seconds > 0 ? parts.slice(first, first + 2).join('') : '0s';
 }
 
 /** The local time, with the date unless it is today. @param {string | number} time */
@@ -46,13 +45,13 @@ function stamped(time, text) {
 /** "03:12:40". @param {string} time */
 export const at = (time) => stamped(time, clock(time));
 
-/** "4 min ago", or the time itself if a clock was set back since. @param {string} time */
+/** "4m10s ago", or the time itself if a clock was set back since. @param {string} time */
 export function ago(time) {
   const age = now() - Date.parse(time);
   return stamped(time, age < -3000 ? `at ${clock(time)} (ahead of this clock)` : `${duration(age)} ago`);
 }
 
-/** "03:12:40 (4 min ago)", "03:40:00 (in 24 min)". @param {string} time */
+/** "03:12:40 (4m10s ago)", "03:40:00 (in 24m)". @param {string} time */
 export function moment(time) {
   const left = Date.parse(time) - now();
   return [at(time), left > 3000 ? ` (in ${duration(left)})` : ` (${duration(-left)} ago)`];

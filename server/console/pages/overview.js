@@ -56,6 +56,12 @@ function reserveVerdict(summary, { onReserve }) {
   return onReserve.length > 0 && { ...LOOKS.on_reserve, word: `${subject} on reserve` };
 }
 
+/** @param {Outages} outages @returns {Look | false} */
+function stopVerdict({ stopped, stoppedTotal: total }) {
+  const subject = total === 1 ? `${subjectOf(stopped.map(({ name }) => name))} is` : `${count(total, 'service')} are`;
+  return stopped.length > 0 && { ...LOOKS.ended, tone: 'warn', word: `${subject} stopped` };
+}
+
 /** No alert tells of an idle reserve that has failed. @param {InstancePage} failing reserves @returns {Look | false} */
 function coverVerdict({ total, services, next }) {
   const bare = Object.keys(services).filter((name) => lacksCover(services[name]));
@@ -107,6 +113,7 @@ function verdicts(summary, outages, cluster, failing, reserves, preserving) {
     !isOutOnReserve && reserveVerdict(summary, outages),
     drainVerdict(cluster),
     coverVerdict(reserves),
+    stopVerdict(outages),
   ].filter((one) => one !== false);
   if (found.length > 0) return found;
   /** @type {Look} */
@@ -138,10 +145,6 @@ function headline(summary, states, [first, ...rest]) {
       })));
 }
 
-/** @param {number} hidden @param {string} what @param {string} target */
-const more = (hidden, what, target) =>
-  hidden > 0 && h('p.more', { key: what }, link(target, `${number(hidden)} more ${what}`));
-
 /** A drained host reduces many services at once, which would fill the card. @param {Summary} summary
  * @returns {Promise<{services: ServicePage, reduced: number}>} `reduced` counts those that are left out */
 async function loadServices(summary) {
@@ -160,10 +163,10 @@ export async function overview({ query }) {
     loadHistory({}, query.range),
   ]);
   const [outages, states, { services, reduced }, reserves] = await Promise.all([
-    loadOutages(summary), countStates(summary, {}), loadServices(summary),
+    loadOutages(summary, cluster.alerts), countStates(summary, {}), loadServices(summary),
     read('instances', { health: 'failing', reserve: true, limit: 20 }),
   ]);
-  const { problems, cutShort } = await loadProblems({ summary, outages, failing, scopes, cluster });
+  const { problems, rest } = await loadProblems({ summary, outages, failing, scopes, cluster });
   const { members } = cluster;
   const looks = verdicts(summary, outages, cluster, failing.total, reserves, scopes.length > 0);
   const allFailing = failing.total > 0 && link(href(['instances']), count(failing.total, 'failing instance'));
@@ -171,9 +174,7 @@ export async function overview({ query }) {
     headline(summary, states, looks),
     h('div.columns.even', null,
       h('div.stack', null,
-        problems.length > 0 && card('Needs attention', allFailing, items(problems),
-          more(outages.total - outages.worst.length, 'with an outage', href(['services'])),
-          cutShort && h('p.more', null, link(href(['instances']), 'More failing instances'))),
+        problems.length > 0 && card('Needs attention', allFailing, items(problems), rest),
         summary.instances === 0 && welcome(),
         services.total + reduced > 0 &&
           card('Services', link(href(['services']), 'All services'),

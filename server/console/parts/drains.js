@@ -18,7 +18,7 @@ const HOST_ROWS = 4;
 /** @param {DrainedHost} host */
 export const drainsOn = ({ instances, absent }) => instances + absent;
 
-/** "17 instances, drained by alice 11 min ago, no end: “kernel update”." @param {DrainedHost} host */
+/** "17 instances, drained by alice 11m ago, no end: “kernel update”." @param {DrainedHost} host */
 function hostSentence(host) {
   const { absent, by, endless, reasons, until, new_instances: later } = host;
   const all = drainsOn(host);

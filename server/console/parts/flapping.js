@@ -10,7 +10,7 @@ import { ago, at, count, moment } from '../lib/text.js';
 import { card, items, link } from './layout.js';
 import { LOOKS } from './states.js';
 
-/** "It has crashed 13 times since 02:14:07, last 40 s ago. That began with the change 3.1.0 → 3.2.0."
+/** "It has crashed 13 times since 02:14:07, last 40s ago. That began with the change 3.1.0 → 3.2.0."
  * @param {Flapping} one */
 function flappingSentence(one) {
   const { version, previous_version: previous, current_version: current } = one;

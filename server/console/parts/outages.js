@@ -1,5 +1,5 @@
 // The services that are out or on their reserve, for the overview.
-/** @import {InstancePage, OwnNode, RegistryEvent, Service, Summary} from '../lib/documents.js' */
+/** @import {Alert, InstancePage, OwnNode, RegistryEvent, Service, Summary} from '../lib/documents.js' */
 /** @import {Problem} from './problems.js' */
 import { retireButton } from '../actions/retire.js';
 import { readCallers } from '../calls/problems.js';
@@ -15,6 +15,7 @@ import {
 import { countStates, doesNotRespond, patienceSentence, whySentences } from './states.js';
 
 const ROWS = 6; // of each kind; a link leads to the rest
+const STOPPED_ROWS = 3;
 const RECOUNT_MS = 5000; // a count of callers asks every node
 
 /** @type {Map<string, {callers: number, at: number}>} */
@@ -34,11 +35,12 @@ async function countCallers(service) {
 /** @param {Service} service */
 const beginOf = ({ outage, gone_since: gone }) => Date.parse(outage?.since ?? gone ?? '') || 0;
 
-/** @typedef {{worst: Service[], total: number, onReserve: Service[]}} Outages `worst` has the first of `total` */
+/** @typedef {{worst: Service[], total: number, onReserve: Service[], stopped: Service[], stoppedTotal: number}} Outages
+ *   `worst` has the first of `total`. A service that is stopped pages nobody, and is not out. */
 
 /** The outage with the most callers comes first. Among equals, that is one without a reserve, and then the latest.
- * @param {Summary} summary @returns {Promise<Outages>} */
-export async function loadOutages(summary) {
+ * @param {Summary} summary @param {Alert[]} alerts @returns {Promise<Outages>} */
+export async function loadOutages(summary, alerts) {
   const counts = serviceCounts(summary);
   /** @param {number} expected @param {import('../lib/place.js').Query} query @returns {Promise<Service[]>} */
   const rows = async (expected, query) => (expected > 0 ? (await read('services', query)).services : []);
@@ -46,14 +48,17 @@ export async function loadOutages(summary) {
     rows(counts.ended, { health: 'ended', limit: 1000 }),
     rows(counts.on_reserve, { state: 'on_reserve', limit: ROWS }),
   ]);
+  const unneeded = new Set(alerts.find(({ names }) => names.includes('MusterServiceStopped'))?.services);
+  const latest = ended.toSorted((a, b) => beginOf(b) - beginOf(a));
   const out = [...summary.troubled.filter((one) => OUTAGE_STATES.includes(stateOfService(one))),
-    ...[...ended].sort((a, b) => beginOf(b) - beginOf(a)).slice(0, ROWS)];
+    ...latest.filter(({ name }) => !unneeded.has(name)).slice(0, ROWS)];
   const ranked = await Promise.all(out.map(async (service) => ({
     service, callers: out.length > 1 ? await countCallers(service.name) : 0, served: Number('failover' in service),
   })));
   ranked.sort((a, b) => b.callers - a.callers || a.served - b.served || beginOf(b.service) - beginOf(a.service));
-  const total = OUTAGE_STATES.reduce((sum, state) => sum + (counts[state] ?? 0), 0);
-  return { worst: ranked.slice(0, ROWS).map(({ service }) => service), total, onReserve };
+  const total = OUTAGE_STATES.reduce((sum, state) => sum + (counts[state] ?? 0), 0) - unneeded.size;
+  return { worst: ranked.slice(0, ROWS).map(({ service }) => service), total, onReserve,
+    stopped: latest.filter(({ name }) => unneeded.has(name)).slice(0, STOPPED_ROWS), stoppedTotal: unneeded.size };
 }
 
 /** How the last own instance has left. @param {string} service @param {boolean} named whether to name it */

@@ -1,6 +1,7 @@
 // One item for each problem. An alert, a note, a preservation and a failing instance often tell of the same one.
 /** @import {Alert, Instance, InstancePage, Note, OverdueHost, OwnNode} from '../lib/documents.js' */
 /** @import {Preservation, Summary} from '../lib/documents.js' */
+/** @import {Child} from '../lib/dom.js' */
 /** @import {Item} from './layout.js' */
 import { drainHost } from '../actions/drain.js';
 import { lossesOf, NO_LOSSES, serviceNames } from '../actions/losses.js';
@@ -10,14 +11,15 @@ import { addCallers } from '../calls/problems.js';
 import { instancePath, orNull, read } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { instanceText, serviceText } from '../lib/names.js';
-import { hostHref, instanceHref, serviceHref } from '../lib/place.js';
+import { hostHref, href, instanceHref, serviceHref } from '../lib/place.js';
 import { may } from '../lib/session.js';
-import { count, moment, sentence } from '../lib/text.js';
+import { count, moment, number, sentence } from '../lib/text.js';
 import { alertLink, clusterProblems } from './cluster.js';
 import { drainItem, forgottenHosts } from './drains.js';
 import { flappingItems } from './flapping.js';
 import { button, link } from './layout.js';
 import { outageItem } from './outages.js';
+import { serviceCounts } from './service_states.js';
 import { lookOf, patienceSentence, whySentences } from './states.js';
 
 const ROWS = 6; // of each kind; a link leads to the rest
@@ -130,22 +132,28 @@ function attach(problems, alert) {
   return about.length < Math.max(1, services.length);
 }
 
+/** @param {number} hidden @param {string} what @param {string} target */
+const more = (hidden, what, target) => hidden > 0 && h('p.more', null, link(target, `${number(hidden)} more ${what}`));
+
 /** @param {{summary: Summary, outages: import('./outages.js').Outages, failing: InstancePage,
  *   scopes: Preservation[], cluster: Parameters<typeof clusterProblems>[0]}} facts
- * @returns {Promise<{problems: Item[], cutShort: boolean}>} the worst first, and whether more instances fail */
+ * @returns {Promise<{problems: Item[], rest: Child}>} the worst first, and the way to those that are left out */
 export async function loadProblems({ summary, outages, failing, scopes, cluster }) {
   const worst = [...outages.worst, ...outages.onReserve];
   const overdue = summary.overdue_hosts.slice(0, HOSTS);
-  const preserving = perScope(scopes).slice(0, ROWS);
-  const flaps = flappingItems(cluster.flapping).slice(0, ROWS);
+  const [allScopes, allFlaps] = [perScope(scopes), flappingItems(cluster.flapping)];
+  const [preserving, flaps] = [allScopes.slice(0, ROWS), allFlaps.slice(0, ROWS)];
   const flapping = cluster.flapping.filter((one) => flaps.some(({ service }) => service === one.service));
   const groups = groupsOf(failing.instances.filter((one) => !worst.some(({ name }) => name === one.service) &&
     !(one.status === 'DOWN' && flapping.some((other) => keyOf(other) === keyOf(one))) &&
     !overdue.some(({ address, instances }) => address === one.address && instances > 1) &&
     !(one.lease.state === 'preserved' && preserving.length > 0)));
+  /** @type {Problem[]} */
   const problems = await Promise.all([
     ...worst.map((service) => outageItem(service, cluster.own)),
     ...groups.slice(0, ROWS).map((group) => groupItem(group, failing.next !== null, cluster.own)),
+    ...outages.stopped.map(async (service) =>
+      /** @type {Problem} */ ({ ...await outageItem(service, cluster.own), tone: 'warn', out: false, down: false })),
   ]);
   // A service whose only instance flaps is down half of the time. Its item then tells of the flapping too.
   for (const item of flaps) {
@@ -174,5 +182,18 @@ export async function loadProblems({ summary, outages, failing, scopes, cluster 
     (tone === 'bad' ? 3 : out ? 2 : Number(Boolean(isFlapping || forgotten)));
   problems.sort((a, b) => rank(b) - rank(a));
   await addCallers(problems);
-  return { problems, cutShort: failing.next !== null || groups.length > ROWS };
+  const services = (/** @type {string} */ health) => href(['services'], { health });
+  const rest = [
+    more(outages.total - outages.worst.length, 'with an outage', href(['services'])),
+    more(serviceCounts(summary).on_reserve - outages.onReserve.length, 'on reserve', services('on_reserve')),
+    more(outages.stoppedTotal - outages.stopped.length, 'stopped', services('ended')),
+    (failing.next !== null || groups.length > ROWS) &&
+      h('p.more', null, link(href(['instances']), 'More failing instances')),
+    allFlaps.length > ROWS && h('p.more', null, 'Also flapping', allFlaps.slice(ROWS).map(({ service }, at) =>
+      [at > 0 ? ', ' : ': ', link(serviceHref(service), serviceText(service))])),
+    summary.overdue_hosts.length > HOSTS &&
+      h('p.more', null, link(href(['hosts'], { health: 'failing' }), 'More hosts that may be dead')),
+    more(allScopes.length - ROWS, 'in self-preservation', href(['instances'], { state: 'preserved' })),
+  ];
+  return { problems, rest };
 }
