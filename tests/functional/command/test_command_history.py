@@ -58,6 +58,12 @@ class PlainWords(CommandTest):
         self.nodes = url(node)
         return node
 
+    def test_a_period_in_the_future_and_an_empty_filter_are_refused(self):
+        node = self.start_node()
+        self.assertIn("is in the future", self.muster("history", "--since", "2999-01-01", code=2).stderr)
+        self.assertEqual(node.get("/v1/history?service=").json()["detail"],
+                         "service must not be empty; leave it out to get everything.")
+
     def test_a_crash_is_no_missed_heartbeat_and_no_fault_of_the_host(self):
         node = self.start_node("[lease]\ninterval_s = 4\nduration_s = 12\n")
         program = Program(node, "c1")

@@ -140,7 +140,10 @@ class Console(HistoryTest):
         for gaps, said in [([gap(9, 11)], None), ([gap(9, 11, "not_stored")], "recorded nothing from"),
                            ([gap(9, 99)], "recorded nothing from"),
                            ([gap(9, 99, "isolated")], "was cut off from the others from .* some events may be")]:
-            self.stand_in(gaps=gaps)
+            with node_with(blips(0), gaps) as node:
+                known = told(node)["gaps"]
+            self.assertEqual(known, [{**gaps[0], "notable": said is not None}])
+            self.stand_in(gaps=known)
             for text in self.shown()["text"], self.text():
                 self.assertRegex(text, said or "come, failed or left")
                 self.assertNotRegex(text, "come, failed or left" if said else "recorded nothing")

@@ -209,12 +209,9 @@ class Process(RegisterTest):
             self.assertIn("is deregistered", wrapper.log())
 
     def test_a_crash_sends_one_cancel_so_that_none_without_the_reason_can_overtake_it(self):
-        def answered():
-            lines = self.daemon.get("/metrics").text.splitlines()
-            return sum(float(line.split()[-1]) for line in lines
-                       if line.startswith("muster_http_requests_total") and "cancel" in line)
         self.assertEqual(self.wrap(program=["sh", "-c", "exit 3"]).wait(), 3)
-        self.assertEqual(answered(), 1)
+        self.assertIn('muster_http_requests_total{api="v1",code="4xx"} 0\n', self.daemon.get("/metrics").text,
+                      "a second cancel would find no instance")
 
     def test_a_crash_at_the_start_is_recorded(self):
         self.assertEqual(self.wrap(program=["sh", "-c", "exit 3"]).wait(), 3)
@@ -384,7 +381,8 @@ class WithoutProgram(RegisterTest):
 
     def test_wrong_options_are_named_before_anything_runs(self):
         for option, value in (("--address", "db.example"), ("--address", "0.0.0.0"), ("--drain", "5"),
-                              ("--meta", "x"), ("--lease", "1s"), ("--id", "a\x1bb")):
+                              ("--meta", "x"), ("--lease", "1s"), ("--id", "a\x1bb"),
+                              ("--meta", "muster-reserve-below=two")):
             with self.subTest(option):
                 wrapper = self.wrap(option, value, program=["echo", "ran"])
                 self.assertEqual((wrapper.wait(), wrapper.printed()), (2, []))

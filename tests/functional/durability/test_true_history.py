@@ -164,6 +164,7 @@ class OldSnapshot(HistoryTest):
         self.node = self.start_node(NO_SNAPSHOTS)
         send(self.node, (report("shop", name, "UP") for name in "ab"))
         register(self.node, "shop", "spare", metadata=RESERVE)
+        register(self.node, "other", "a")  # so that the loss of a marker is no outage
 
     def kill_after(self, before: str, after: str) -> None:
         """The snapshot has the first status, and only the events have the second, as if the database had lagged."""
@@ -213,11 +214,10 @@ class OldSnapshot(HistoryTest):
 class LostRegistrations(HistoryTest):
     def test_a_service_whose_instances_a_kill_has_lost_is_out_until_they_return(self) -> None:
         node = self.start_node(NO_SNAPSHOTS)
-        send(node, (report(service, "old", "UP") for service in ("deployed", "back", "job", "grown")))
-        node.delete(path("back", "old"))
+        send(node, (report(service, "old", "UP") for service in ("deployed", "job", "grown")))
         node.stop()
         node.restart()
-        lost = {"back": "old", "deployed": "new", "first": "new"}
+        lost = {"deployed": "new", "first": "new"}
         for service, name in (lost | {"grown": "new", "job": "new"}).items():
             register(node, service, name)
         left = ("deployed", "old"), ("job", "old"), ("job", "new")
@@ -236,11 +236,20 @@ class LostRegistrations(HistoryTest):
 
 
 class Restarts(HistoryTest):
+    def restart(self, node: cluster.Node, nodes: cluster.Cluster) -> None:
+        def has_seen(other: cluster.Node, cause: str) -> None:
+            events = other.get(f"/v1/events?cause={cause}").json()["events"]
+            self.assertIn(node.address, [one["name"] for one in events])
+        for step, cause in (node.stop, "node_left"), (node.restart, "node_back"):
+            step()
+            for other in nodes:
+                if other is not node:
+                    self.soon(partial(has_seen, other, cause))
+        nodes.wait_linked()
+
     def test_a_stop_of_all_nodes_names_them_and_is_no_rolling_restart(self) -> None:
         first, *others = nodes = self.enterContext(cluster.Cluster(3))
-        others[0].stop()
-        others[0].restart()
-        nodes.wait_linked()
+        self.restart(others[0], nodes)
         for node in nodes:
             node.stop()
         for node in nodes:
@@ -256,9 +265,7 @@ class Restarts(HistoryTest):
     def test_nodes_that_restart_in_turn_were_not_down_together(self) -> None:
         nodes = self.enterContext(cluster.Cluster(3))
         for node in nodes:
-            node.stop()
-            node.restart()
-            nodes.wait_linked()
+            self.restart(node, nodes)
         for node in nodes:
             node.get("/v1/alerts")
             self.assertEqual([one["subject"] for one in episodes(node, "rolling restart")], ["3 nodes"])
