@@ -26,6 +26,8 @@ const OLDER_PAGES_PER_POLL = 4;
 
 /** @type {LoadedEvents | null} */
 let kept = null;
+/** @type {{key: string, events: Promise<LoadedEvents>} | null} A click starts a poll while another may still wait. */
+let loading = null;
 
 /** @param {EventPage} page */
 const numberingOf = (page) => `${page.node} ${page.boot}`;
@@ -68,10 +70,8 @@ function gapsOf(known, pages) {
     .sort((a, b) => a.from.localeCompare(b.from));
 }
 
-/** The first call brings the newest events, and later ones add the older.
- * @param {Query} scope @param {string} range @returns {Promise<LoadedEvents>} */
-export async function loadEvents(scope, range) {
-  const key = JSON.stringify([scope, range, session.who]);
+/** @param {string} key @param {Query} scope @param {string} range @returns {Promise<LoadedEvents>} */
+async function readFurther(key, scope, range) {
   const start = now() - RANGES[knownRange(range)];
   const query = { ...scope, since: new Date(start).toISOString(), limit: PAGE };
   const [known, pages, further] = await readPages(query, kept?.key === key ? kept : null);
@@ -90,4 +90,16 @@ export async function loadEvents(scope, range) {
   kept = { key, numbering: numberingOf(pages[0]), next: pages[0].next, previous, events,
     withReserves: Boolean(scope.id), gaps: gapsOf(known, pages), since };
   return kept;
+}
+
+/** The first call brings the newest events, and later ones add the older.
+ * @param {Query} scope @param {string} range @returns {Promise<LoadedEvents>} */
+export function loadEvents(scope, range) {
+  const key = JSON.stringify([scope, range, session.who]);
+  if (loading?.key === key) return loading.events;
+  const events = readFurther(key, scope, range).finally(() => {
+    if (loading?.events === events) loading = null;
+  });
+  loading = { key, events };
+  return events;
 }
