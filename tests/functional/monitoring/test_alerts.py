@@ -163,7 +163,7 @@ class Incidents(AlertTest):
             self.node.delete(path("mail", name))
         why, retire, history = re.findall("`muster (.*?)`", self.says(self.node, "have deregistered in mail"))
         self.assertRegex(self.muster(*why.split()).stdout, "(?s)mail well.*deregistered")
-        self.assertRegex(self.muster(history).stdout, "deregistered +mail")
+        self.assertRegex(self.muster(history).stdout, "stopped +mail .* were deregistered")
         self.muster(*retire.split())
         self.assertIn("did you mean", self.muster("why", "ordres", code=1).stderr)
 
