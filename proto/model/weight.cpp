@@ -9,7 +9,6 @@
 namespace muster::model {
 namespace {
 
-constexpr std::uint32_t metadata_weight_max = 10'000;
 constexpr double exact_weight_max = 65'535;  // Consul's; that of Nacos is lower
 // These APIs keep their own numbers in the metadata, beside `weight`.
 constexpr std::string_view nacos_weight_key = "nacos-weight";
@@ -49,6 +48,11 @@ std::uint32_t read_weight(std::string_view text) {
   for (const char digit : text)
     weight = std::min(weight * 10 + static_cast<std::uint32_t>(digit - '0'), metadata_weight_max);
   return negative ? std::min(weight, 1U) : weight;
+}
+
+void patch_weight(MetadataOverrides& patches, std::uint32_t weight) {
+  patches["weight"].value = std::to_string(weight);
+  patches.erase(std::string(nacos_weight_key));
 }
 
 Weight weight_of(const PayloadView& payload, const PatchedValue& patched) {

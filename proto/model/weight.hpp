@@ -5,13 +5,14 @@
 #include <optional>
 #include <string_view>
 
-#include "proto/model/payload.hpp"
+#include "proto/model/record.hpp"
 
 // Which instances should get calls, and how many, whatever API has registered them. Any thread.
 namespace muster::model {
 
 /// The default of the metadata `weight`. It stands for the weight 1 of Consul and Nacos.
 inline constexpr std::uint32_t usual_weight = 100;
+inline constexpr std::uint32_t metadata_weight_max = 10'000;
 
 /// Reads the metadata `weight` as the clients do: client/testdata/weights.json has the cases.
 std::uint32_t read_weight(std::string_view text);
@@ -27,6 +28,9 @@ struct Weight {
 using PatchedValue = std::function<std::optional<std::string_view>(std::string_view key)>;
 
 Weight weight_of(const PayloadView& payload, const PatchedValue& patched);
+
+/// Makes this the weight that all APIs show.
+void patch_weight(MetadataOverrides& patches, std::uint32_t weight);
 
 /// Whether an instance that is UP should get calls. `highest` is the highest weight of those that the caller can use.
 constexpr bool gets_calls(std::uint32_t weight, std::uint32_t highest) {

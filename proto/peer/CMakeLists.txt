@@ -1,5 +1,6 @@
 target_sources(muster_proto PRIVATE
   beacon_state.cpp
+  caller_report.cpp
   cbor_reader.cpp
   data_report.cpp
   decode.cpp

@@ -229,7 +229,7 @@ Greeting read(const Json& object) {
 
 bool has_supported_release(const Hello& hello) {
   return std::ranges::contains(hello.capabilities, "port-notes") ||
-         std::ranges::contains(hello.capabilities, "since-0.8");
+         std::ranges::contains(hello.capabilities, facts_capability);
 }
 
 void swap_details(Hello& hello, Details& details) {

@@ -52,10 +52,12 @@ struct Hello {
   bool operator==(const Hello&) const = default;
 };
 
+/// The node runs 0.8.0 or later, so it knows facts, splits and the reports of callers.
+inline constexpr std::string_view facts_capability = "since-0.8";
 /// What every node announces. 0.7.0 sends a peer only the messages that these name. It announces `port-notes` in place
 /// of `since-0.8`.
 inline constexpr std::array<std::string_view, 8> common_capabilities{
-    "extensions", "successors", "data-report", "settings", "watchers", "checks", "notices", "since-0.8"};
+    "extensions", "successors", "data-report", "settings", "watchers", "checks", "notices", facts_capability};
 /// The node has a data directory, so it keeps its id when it restarts.
 inline constexpr std::string_view lasting_capability = "lasting";
 /// The node answers a StoreRequest.

@@ -27,10 +27,11 @@ enum class Kind : std::uint8_t {
 };
 
 /// Kinds that are no Message, so decode() reports them as unknown: see watchers.hpp and notices.hpp.
-/// 0.7.0 used 15, 16, 19 and 25 for ports. The next kind is 27.
+/// 0.7.0 used 15, 16, 19 and 25 for ports. The next kind is 28.
 inline constexpr std::uint8_t watchers_request_kind = 17;
 inline constexpr std::uint8_t watchers_response_kind = 18;
 inline constexpr std::uint8_t notices_kind = 20;
 inline constexpr std::uint8_t data_report_kind = 24;
+inline constexpr std::uint8_t caller_report_kind = 27;
 
 }  // namespace muster::peer

@@ -30,7 +30,8 @@ struct Fault {
 
 enum class RetiredKind : std::uint8_t { service, node };
 
-/// An operator has said that a service or a node is gone for good.
+/// An operator has said that a service or a node is gone for good. Only 0.7.0 reads this from a message: later releases
+/// get it as a fact.
 struct Retirement {
   RetiredKind kind = RetiredKind::service;
   std::string name;

@@ -6,6 +6,7 @@ target_sources(muster_proto PRIVATE
   read_check.cpp
   read_parts.cpp
   read_registration.cpp
+  read_releases.cpp
   read_time.cpp
   write.cpp
 )

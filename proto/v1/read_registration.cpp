@@ -99,7 +99,7 @@ class Reader {
       if (!(key == "drains" ? ignored_objects(member, name) : member.is_bool() || ignored(member, name))) return false;
     return true;
   }
-  template <std::string model::Instance::*member>
+  template <std::string model::Instance::* member>
   bool text(Element value, std::string_view name) {
     return read_text(value, name, out_.instance.*member, faults_);
   }
@@ -160,6 +160,7 @@ constexpr std::array fields{
     Field{"unreachable", &Reader::ignored},
     Field{"not_probed", &Reader::ignored},
     Field{"fails_open", &Reader::ignored_flag},
+    Field{"share", &Reader::ignored_objects},
     Field{"version", &Reader::ignored},
     Field{"registered_at", &Reader::ignored},
     Field{"updated_at", &Reader::ignored},

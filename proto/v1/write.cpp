@@ -171,6 +171,10 @@ void write_instance_members(JsonWriter& out, const InstanceOut& instance) {
     out.time_or_null("since", instance.not_probed->since_ms).text("reason", instance.not_probed->reason).close_object();
   }
   if (instance.fails_open) out.boolean("fails_open", true);
+  if (instance.share) {
+    out.key("share").open_object().key("percent").raw(model::percent_text(instance.share->share));
+    out.count("own_weight", instance.share->own_weight).boolean("drained", instance.share->is_drained).close_object();
+  }
   write_payload(out, *instance.payload, instance.zone);
   write_metadata(out, "metadata", instance.metadata);
   if (!instance.metadata_overrides.empty()) write_metadata_overrides(out, instance.metadata_overrides);

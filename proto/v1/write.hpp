@@ -10,6 +10,7 @@
 
 #include "proto/model/check.hpp"
 #include "proto/model/payload.hpp"
+#include "proto/model/split.hpp"
 #include "proto/model/version.hpp"
 #include "proto/v1/json_writer.hpp"
 
@@ -77,6 +78,13 @@ struct LiveOut {
   model::Version version;  ///< the version of the registration
 };
 
+/// What the split of its service makes of an instance.
+struct ShareOut {
+  model::Share share = 0;
+  std::uint32_t own_weight = 0;
+  bool is_drained = false;
+};
+
 /// An instance as the native API shows it. All views outlive the call.
 struct InstanceOut {
   std::string_view service;
@@ -92,6 +100,7 @@ struct InstanceOut {
   std::optional<UnreachableOut> unreachable;
   std::optional<NotProbedOut> not_probed;
   bool fails_open = false;
+  std::optional<ShareOut> share;
   model::LeaseTerms lease;
   std::string_view lease_state;  ///< "ok", "late", "preserved"
   std::optional<EvidenceOut> evidence;

@@ -24,6 +24,7 @@ target_sources(muster_app PRIVATE
   cluster/link_log.cpp
   cluster/notice_exchange.cpp
   cluster/peer_list.cpp
+  cluster/release_links.cpp
   cluster/settings_comparison.cpp
   cluster/watcher_census.cpp
   cluster/watcher_links.cpp
@@ -127,8 +128,10 @@ set(history_rules
   history/reading.cpp
   history/summary.cpp
 )
-target_sources(muster_app PRIVATE ${history_rules})
-muster_batches(muster_app BATCH ${history_rules})
+set(release_rules releases/avoided_instances.cpp releases/release_watch.cpp releases/split_document.cpp
+  releases/version_judge.cpp)
+target_sources(muster_app PRIVATE ${history_rules} ${release_rules})
+muster_batches(muster_app BATCH ${history_rules} ${release_rules})
 target_sources(muster_app PRIVATE $<TARGET_OBJECTS:muster_http>)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # The first as for muster_http. In a batch, g++ takes each source for a header, whose classes should not have members

@@ -109,7 +109,9 @@ Server::Server(CommandLine command_line, config::Loaded configuration, Log& log,
       credentials_(loop_, log_, configuration_.settings, inputs_.credentials, [this] { apply_credentials(); }),
       watch_(loop_),
       store_(loop_, log_, registry_, configuration_.settings, saved_ && saved_->has_damaged_database) {
-  if (saved_) retirements_.merge(saved_->retirements.list, saved_->retirements.listed_ms);
+  for (const peer::Retirement& one : saved_ ? saved_->retirements : std::vector<peer::Retirement>())
+    if (!retirements_.covers(one.kind, one.name, one.stamp))
+      registry_.execute(nullptr, Retirements::command_for(one.kind, one.name, one.stamp), false, [](const auto&) {});
   saved_.reset();
   checked_.configure(core_settings_now().checks);
   detect_crashes();
@@ -224,6 +226,7 @@ void Server::join_cluster() {
   cluster_->isolation().inform(events_.history());
   cluster_->watchers().on_watchers(
       [this](const model::Origin& from, peer::WatchersMessage message) { census_.receive(from, std::move(message)); });
+  cluster_->releases().on_report([this](const auto& report) { releases_.take(report, /*is_from_peer=*/true); });
   if (access_audit_)
     cluster_->observe_peers(std::bind_front(&AccessAudit::note_link, &*access_audit_),
                             std::bind_front(&AccessAudit::note_barred, &*access_audit_));
@@ -231,7 +234,7 @@ void Server::join_cluster() {
   cluster_->share_settings(settings, credentials_.state().tokens.value.get());
   cluster_->list().configure(settings.cluster);
   if (data_directory_)
-    snapshots_.emplace(loop_, settings.data_dir, settings.snapshot.period, registry_, retirements_, log_)
+    snapshots_.emplace(loop_, settings.data_dir, settings.snapshot.period, registry_, log_)
         .on_written([this](auto snapshot) { store_.drop_obsolete(std::move(snapshot)); });
 }
 
@@ -246,7 +249,7 @@ void Server::start_reporting() {
       &checked_,        &store_,        &*damaged_data_,        &audit_report_,
       snapshots,        &*data_wait_,   &configuration_watch_,  &cluster_->list().file(),
       &memory_watch_,   &near_limits_,  &configuration_report_, &attention_,
-      &refusal_report_, &token_expiry_, &events_.history()};
+      &refusal_report_, &token_expiry_, &events_.history(),     &releases_};
   const ThisNode self{.origin = origin_,
                       .started_ms = started_ms_,
                       .started = started_,
@@ -268,9 +271,9 @@ void Server::start_reporting() {
   status_.emplace(self, reporters, configuration_, registry_, *cluster_, credentials_, retirements_, events_, parts_,
                   *data_wait_);
   alerts_.emplace(loop_, *status_, load, snapshots, registry_, cluster_->notices(), retirements_, events_, attention_,
-                  stopped_, log_);
-  retire_requests_.emplace(*status_, *alerts_, retirements_, registry_, events_, audit_, log_);
-  snapshot_requests_.emplace(*status_, registry_, retirements_, background_, audit_);
+                  stopped_, releases_, log_);
+  retire_requests_.emplace(*status_, *alerts_, retirements_, registry_, events_, log_);
+  snapshot_requests_.emplace(*status_, registry_, background_, audit_);
   metrics_.emplace(*status_, load, configuration_.settings, registry_, events_, *cluster_, credentials_, retirements_,
                    alerts_->missing_nodes(), stopped_, background_);
 }
@@ -452,7 +455,8 @@ api::Apis::Sources Server::api_sources() {
               .recovery = recovery_actions(),
               .flapping_services = [this] { return attention_.flapping_services(); },
               .disrupted_services = [this] { return events_.history().outages().services(); },
-              .history = [this](const auto& query, const auto& done) { history_requests_.ask(query, stopped_, done); }},
+              .history = [this](const auto& query, const auto& done) { history_requests_.ask(query, stopped_, done); },
+              .releases = release_actions()},
           .operations = {.ready = [this] { return status_->ready(); },
                          .readyz_refusal = [this] { return status_->readyz_refusal(); },
                          .metrics = [this](const auto& done) { metrics_->send(done); }}};
@@ -461,6 +465,20 @@ api::Apis::Sources Server::api_sources() {
 api::v1::RecoveryActions Server::recovery_actions() {
   return {.snapshot = [this](const auto& caller, const auto& done) { snapshot_requests_->encode(caller, done); },
           .stop_waiting = [this](const core::Caller& caller) { return data_wait_->end(caller); }};
+}
+
+api::v1::ReleaseActions Server::release_actions() {
+  return {.split_document = std::bind_front(&ReleaseWatch::split_document, &releases_),
+          .node_without_splits =
+              [this] {
+                const ClusterFacts facts = status_->cluster_facts();
+                return cluster_->releases().node_without_splits(std::bind_front(is_listed, std::cref(facts)));
+              },
+          .take_report =
+              [this](const model::CallerReport& report) {
+                cluster_->releases().pass_on(report);
+                releases_.take(report, /*is_from_peer=*/false);
+              }};
 }
 
 WatcherCensus::Sources Server::census_sources() {

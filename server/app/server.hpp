@@ -83,6 +83,7 @@ class Server {
   api::Apis::Settings api_settings_now();
   api::Apis::Sources api_sources();
   api::v1::RecoveryActions recovery_actions();
+  api::v1::ReleaseActions release_actions();
   WatcherCensus::Sources census_sources();
   parts::Surroundings surroundings();
   std::string own_address() const;
@@ -142,13 +143,14 @@ class Server {
   TokenExpiry token_expiry_{loop_, access_, [this] { close_what_is_not_allowed(); }};
   ConfigurationWatch configuration_watch_{loop_, log_, command_line_, inputs_.exposed_by};
   LoopWatch watch_;
-  Retirements retirements_;
+  const Retirements retirements_{registry_.core()};
   std::optional<Snapshots> snapshots_;
   DurableStore store_;
   CheckedInstances checked_{loop_, log_, registry_, store_};
   std::optional<Cluster> cluster_;
   WatcherCensus census_{loop_, census_sources()};
   StoppedServices stopped_{events_.history(), census_};
+  ReleaseWatch releases_{registry_, std::bind_front(&WatcherCensus::count, &census_)};
   parts::Parts parts_{surroundings()};
   // These need the port and the cluster. They exist before the loop serves the first request.
   std::optional<DamagedData> damaged_data_;

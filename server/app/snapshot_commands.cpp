@@ -23,10 +23,17 @@ void print_contents(const SavedState& saved) {
   std::size_t instances = 0;
   std::size_t checked = 0;
   std::size_t overrides = 0;
+  std::size_t retirements = saved.retirements.size();
+  std::size_t splits = 0;
   model::Version newest;
   for (const core::KeyedRecord& item : saved.records) {
     if (item.record.registration) newest = std::max(newest, item.record.registration->version);
     if (core::override_value(item.record)) ++overrides;
+    if (core::is_fact(item.record)) {
+      const core::Fact fact = core::fact_in(item.key, item.record);
+      if (fact.kind == core::FactKind::retired_node || fact.kind == core::FactKind::retired_service) ++retirements;
+      if (fact.kind == core::FactKind::split && fact.value) ++splits;
+    }
     if (!core::is_live(item.record)) continue;
     services.insert(item.key.service);
     ++instances;
@@ -36,7 +43,8 @@ void print_contents(const SavedState& saved) {
   std::printf("instances          %zu\n", instances);
   std::printf("checked instances  %zu\n", checked);
   std::printf("status overrides   %zu\n", overrides);
-  std::printf("retirements        %zu\n", saved.retirements.list.size());
+  std::printf("retirements        %zu\n", retirements);
+  std::printf("splits             %zu\n", splits);
   const auto newest_ms = static_cast<core::WallMs>(core::time_of(newest));
   std::printf("last registration  %s\n", newest ? v1::rfc3339(newest_ms).c_str() : "none");
 }

@@ -28,10 +28,12 @@ add_library(muster_core STATIC
   encoding/dated_writes.cpp
   encoding/drain_ledger.cpp
   encoding/extensions.cpp
+  encoding/facts.cpp
   encoding/fields.cpp
   encoding/maintenance.cpp
   encoding/override_texts.cpp
   encoding/patch_log.cpp
+  encoding/splits.cpp
   encoding/stored_requests.cpp
   encoding/wall_times.cpp
   health/census.cpp
@@ -83,6 +85,7 @@ add_library(muster_core STATIC
   node/replica.cpp
   node/spare_room.cpp
   node/status_writes.cpp
+  records/facts.cpp
   records/host_drains.cpp
   records/overrides.cpp
   records/records.cpp
@@ -92,6 +95,7 @@ add_library(muster_core STATIC
   values/content_hash.cpp
   values/evidence.cpp
   values/failure_facts.cpp
+  values/portions.cpp
   values/probe.cpp
   values/record.cpp
   values/record_memory.cpp

@@ -46,6 +46,7 @@ class Node::Impl {
   Leases leases;
   Overrides overrides;
   Tombstones tombstones;
+  Facts facts{settings, time, records};
   Confirmations confirmations;
   AntiEntropy anti_entropy;
   Startup startup;
@@ -72,10 +73,11 @@ class Node::Impl {
                               checks,   lifecycle, status_writes, budget,  spare_room, tombstones, host_drains};
   Commands commands{settings,  time,          membership,    records,    leases,   overrides,
                     startup,   detector,      checks,        successors, liveness, cluster_preservation,
-                    lifecycle, status_writes, registrations, names,      budget,   host_drains};
-  Replica replica{settings,   time,    membership, replication, records,  leases,   overrides,
-                  tombstones, startup, names,      checks,      detector, lifecycle};
-  ChangeFeed change_feed{settings, replication, records, tombstones, replica};
+                    lifecycle, status_writes, registrations, names,      budget,   host_drains,
+                    facts};
+  Replica replica{settings,   time,    membership, replication, records,  leases,    overrides,
+                  tombstones, startup, names,      checks,      detector, lifecycle, facts};
+  ChangeFeed change_feed{settings, replication, records, tombstones, facts, replica};
   PeerReport peer_report{settings, time, membership, replication, records, anti_entropy, names};
   Beacons beacons{settings, time, membership, replication, records, leases, anti_entropy, startup, refill};
   Readiness readiness{settings, time, membership, replication, records, startup, refill, beacons};
@@ -148,6 +150,7 @@ Effects Node::Impl::handle(Event&& event, Now now) {
           .changes = records.take_changes(),
           .preservations = std::move(effects.preservations),
           .nodes = std::move(effects.nodes),
+          .facts = facts.take_news(),
           .messages = outbox.take(),
           .probes = prober.take_probes(),
           .checks = checks.take_runs(),
@@ -159,10 +162,10 @@ Effects Node::Impl::handle(Event&& event, Now now) {
 /// If a change has taken the last instance of a service away, its reserve steps in. Without one, the instances that
 /// were hidden on a hint return.
 void Node::Impl::keep_services_available() {
-  records.settle_reserves();
+  records.settle_decisions();
   successors.keep_last_instances();
   if (records.take_emptied()) liveness.review();
-  records.settle_reserves();
+  records.settle_decisions();
 }
 
 void Node::Impl::on(Request&& request) {
@@ -251,6 +254,7 @@ void Node::Impl::expire() {
     effects.preservations.push_back({cluster_preservation.for_display(preservation, self), false, self});
   for (Slot* slot : checks.review(startup.ready())) lifecycle.evict(*slot, Cause::expired);
   if (!startup.has_waited()) return;  // its peers may yet tell it that its clock is ahead
+  facts.pass_time();
   while (Slot* slot = overrides.next_due()) {
     overrides.end(*slot);
     lifecycle.keep_end_of_override(*slot);
@@ -441,6 +445,26 @@ VersionMs Node::removed_ms(const Key& key) const {
   const Slot* slot = impl_->records.find(key);
   return slot != nullptr ? core::removed_ms(slot->entry->record) : 0;
 }
+std::vector<EntryPtr> Node::restorable(const std::string& service) const {
+  std::vector<EntryPtr> out;
+  impl_->tombstones.for_each(service, [&](const EntryPtr& entry) {
+    if (impl_->tombstones.can_be_restored(*entry)) out.push_back(entry);
+  });
+  return out;
+}
+EntryPtr Node::restorable(const Key& key) const {
+  const Slot* slot = impl_->records.find(key);
+  return slot != nullptr && impl_->tombstones.can_be_restored(*slot->entry) ? slot->entry : nullptr;
+}
+std::optional<Fact> Node::fact(const Key& key) const {
+  return impl_->facts.find(key);
+}
+std::vector<Fact> Node::facts(FactKind kind) const {
+  return impl_->facts.all_of(kind);
+}
+std::optional<ServiceSplit> Node::split(std::string_view service) const {
+  return impl_->facts.split_of(service);
+}
 std::vector<GatewayInstances> Node::by_gateway(std::size_t examples_max) const {
   std::vector<GatewayInstances> out;
   for (const auto& [gateway, keys] : impl_->records.catalog().by_gateway()) {
@@ -534,6 +558,7 @@ std::uint64_t Node::clock_limit() const {
 }
 void Node::restore(const KeyedRecord& item) {
   impl_->replica.restore(item);
+  impl_->facts.take_news();  // it is no news
   impl_->budget.restored(item.key);
   impl_->readiness.restored_record();
 }
@@ -544,7 +569,7 @@ void Node::restore_all(std::deque<KeyedRecord> records) {
   }
 }
 void Node::restored(const VersionVector& known, const VersionVector& floors) {
-  impl_->records.settle_reserves();
+  impl_->records.settle_decisions();
   impl_->replica.restored(known, floors);
   impl_->readiness.restored();
 }

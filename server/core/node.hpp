@@ -22,6 +22,7 @@
 #include "server/core/values/events.hpp"
 #include "server/core/values/gateway.hpp"
 #include "server/core/values/known_port.hpp"
+#include "server/core/values/portions.hpp"
 #include "server/core/values/probe.hpp"
 #include "server/core/values/supply.hpp"
 #include "server/core/values/update.hpp"
@@ -123,6 +124,16 @@ class Node {
   /// When the checked instance with this key was last deregistered, on the scale of version_ms(), or 0 if that is not
   /// known. A removal is remembered for days, long after ended() has stopped returning its record.
   VersionMs removed_ms(const Key& key) const;
+  /// The deregistered instances of a service, or of all for an empty name, that an operator can bring back.
+  std::vector<EntryPtr> restorable(const std::string& service) const;
+  /// The same for one instance, or null.
+  EntryPtr restorable(const Key& key) const;
+  /// Also one that has ended.
+  std::optional<Fact> fact(const Key& key) const;
+  std::vector<Fact> facts(FactKind kind) const;
+  /// When a request of encoding/stored_requests.hpp was last made, on the scale of version_ms(), or 0.
+  VersionMs requested_ms(const Key& request) const { return fact(request).value_or(Fact()).at_ms; }
+  std::optional<ServiceSplit> split(std::string_view service) const;
   /// Ordered by gateway.
   std::vector<GatewayInstances> by_gateway(std::size_t examples_max) const;
   /// Makes all views anew. Call it when the bodies that are attached to them would be encoded differently now.

@@ -28,7 +28,7 @@ ORDER = {
     "server/api": ["http", "common", "access", "watch", "lists", "calls", "eureka v1 nacos consul dns prometheus ops", "."],
     "server/net": ["io", "tls", "overload", "pauses", "http", "grpc dns peers checks", "."],
     "server/parts": ["interface", "nacos consul dns prometheus eureka_peers", "."],
-    "server/app": ["process", "settings", "events", "registry", "history", "memory", "cluster", "attention", "status", "."],
+    "server/app": ["process", "settings", "releases", "events", "registry", "history", "memory", "cluster", "attention", "status", "."],
 }
 # The core gets the time and all input from its caller. It has no clock, socket or file of its own.
 CORE_HEADERS = ("boost/asio", "boost/beast", "spdlog/", "thread", "future", "fstream", "iostream", "filesystem",

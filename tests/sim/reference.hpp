@@ -3,6 +3,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -78,6 +79,9 @@ class Reference {
   core::Result execute(const core::UndoMetadata& command);
   core::Result execute(const core::ReadInstance& command);
   core::Result execute(const core::ReleasePreservation& command);
+  /// The model has neither. cluster/splits_test.cpp and cluster/restore_test.cpp test them.
+  static core::Result execute(const core::UndoCancel&) { throw std::logic_error("not modelled"); }
+  static core::Result execute(const core::PutFact&) { throw std::logic_error("not modelled"); }
 
   Row* find(const core::Key& key);
   Row& row(const core::Key& key);

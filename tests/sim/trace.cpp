@@ -48,6 +48,8 @@ std::string describe(const core::Command& command) {
           [](const core::ClearOverride& c) { return "clear override" + on(c.kind, c.key); },
           [](const core::PatchMetadata& c) { return "patch metadata " + to_string(c.key); },
           [](const core::UndoMetadata& c) { return "undo metadata " + to_string(c.key); },
+          [](const core::UndoCancel& c) { return "undo cancel " + to_string(c.key); },
+          [](const core::PutFact& c) { return "put fact " + c.key.id; },
           [](const core::ReadInstance& c) { return "read " + to_string(c.key); },
           [](const core::ReleasePreservation& c) {
             return "release preservation " + std::string(to_string(c.kind)) + " " + c.name;

@@ -21,7 +21,7 @@ bool is_drained(const core::Record& record) {
 /// The nodes keep no output, since it would change with every run. `muster why` has the last result.
 void add_own_health(const core::Entry& entry, wire::Listed& out) {
   const std::vector<model::Check>& checks = out.service.checks;
-  const bool is_up = entry.is_up_or_idle();
+  const bool is_up = entry.is_up_or_idle() || entry.is_drained_by_split();
   const bool is_unreachable = core::is_unreachable(entry.record);
   const bool knows_which = is_unreachable && std::ranges::any_of(checks, [](const model::Check& check) {
                              return check.kind != CheckKind::ttl && check.state == CheckState::failing;
@@ -62,7 +62,7 @@ wire::Service registered_service(const core::Entry& entry) {
 wire::Listed listed_of(const core::Entry& entry) {
   const core::Record& record = entry.record;
   wire::Listed out;
-  out.service = wire::service_of(entry.key(), *record.registration->payload, record.metadata_overrides.get());
+  out.service = wire::service_of(entry.key(), *record.registration->payload, entry.shown_patches());
   const wire::Service& service = out.service;
   out.node_address = node_address_of(record, service);
   add_own_health(entry, out);
@@ -76,6 +76,9 @@ wire::Listed listed_of(const core::Entry& entry) {
     out.health.push_back(
         {"_service_maintenance:" + service.id, "Service Maintenance Mode", wire::critical, "maintenance", reason});
   }
+  if (entry.is_drained_by_split())
+    out.health.push_back({"_service_maintenance:" + service.id, "Service Maintenance Mode", wire::critical,
+                          "maintenance", "Its version has a share of 0. See `muster split " + *entry.service + "`."});
   // Scripts deregister what is critical, and dashboards count it. An idle reserve is in no list that callers use.
   const bool is_well = entry.is_up_or_idle();
   const bool unexplained = !is_well && std::ranges::count(out.health, wire::critical, &wire::Health::status) == 0;

@@ -29,7 +29,9 @@ class MaintainedHosts final : public core::MaintenanceRules {
     std::map<core::Key, core::Maintenance> absent;  ///< as of the last read_absent()
   };
 
-  core::VersionMs requested_ms(const core::Key& request) const override { return registry_.core().removed_ms(request); }
+  core::VersionMs requested_ms(const core::Key& request) const override {
+    return registry_.core().requested_ms(request);
+  }
   bool has_tokens() const override { return access_.has_tokens(); }
   bool may_change(const std::string& author, const std::string& service) const override {
     return access_.author_may_change(author, service);

@@ -48,7 +48,7 @@ void Writes::maintenance(const ExchangePtr& exchange) {
   const auto enable = read_enable(*exchange);
   if (!enable) return;
   const auto found = [this, exchange, enables = *enable](const core::Entry& entry) {
-    const core::Cancel stored_end = core::command_to_store(core::end_of_instance_maintenance(entry.key()));
+    const core::PutFact stored_end{core::end_of_instance_maintenance(entry.key())};
     if (operator_decides(entry.record, enables)) {
       if (!enables) return execute_and_respond(exchange, {stored_end});
       if (core::status_under(core::unowned_value(entry.record), entry.record) != core::Status::out_of_service)
@@ -135,10 +135,8 @@ void Writes::host_maintenance(const ExchangePtr& exchange) {
   // These come last, so that no peer corrects a drain that this request is about to change.
   for (const std::string& agent : agents) {
     const core::HostRequest stored{agent, *enable};
-    if (!services.empty() && !services.contains("*"))
-      commands.emplace_back(core::command_to_store(stored.for_author(asked.by)));
-    for (const std::string& service : services)
-      commands.emplace_back(core::command_to_store(stored.for_service(service)));
+    if (!services.empty() && !services.contains("*")) commands.emplace_back(core::PutFact{stored.for_author(asked.by)});
+    for (const std::string& service : services) commands.emplace_back(core::PutFact{stored.for_service(service)});
   }
   execute_and_respond(exchange, std::move(commands));
 }

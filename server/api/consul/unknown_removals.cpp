@@ -13,10 +13,10 @@ namespace {
 /// The time of the last such request by a caller that may change the service, or 0.
 core::VersionMs last_request_ms(const core::RemovalRequest& request, const std::string& service, const core::Node& node,
                                 const Access& access) {
-  core::VersionMs out = node.removed_ms(request.key());
-  if (access.has_tokens() && node.removed_ms(request.by_any_identity()) > out)
+  core::VersionMs out = node.requested_ms(request.key());
+  if (access.has_tokens() && node.requested_ms(request.by_any_identity()) > out)
     for (const std::string& identity : access.authors_of(service))
-      out = std::max(out, node.removed_ms(request.by_identity(identity)));
+      out = std::max(out, node.requested_ms(request.by_identity(identity)));
   return out;
 }
 

@@ -172,14 +172,14 @@ void Writes::remove_unknown(const Search& search) {
   for (const Agents::Name& caller : agents_.names_of_caller(*search.exchange))
     own.merge(agents_.keys(search.by, search.id, {caller}));
   std::vector<core::Command> commands;
-  const auto remove = [&](core::Key key) {
-    commands.emplace_back(core::Cancel{
-        .key = std::move(key), .even_if_unknown = true, .as_of_ms = search.asked_ms, .ends_maintenance = true});
+  const auto store = [&](core::Key request_key) {
+    commands.emplace_back(core::PutFact{.key = std::move(request_key), .at_ms = search.asked_ms, .needs_disk = true});
   };
   for (const core::Key& key : own)
     if (search.by == By::service_id && registry_.core().ended(key) &&
         access_.has_role(request, search.role, key.service))
-      remove(key);
+      commands.emplace_back(
+          core::Cancel{.key = key, .even_if_unknown = true, .as_of_ms = search.asked_ms, .ends_maintenance = true});
   const bool may_change_all = access_.has_role(request, search.role, "*");
   if (!may_change_all && commands.empty() && !registry_.core().hears_all_peers())
     return search.exchange->fail(404,
@@ -188,10 +188,10 @@ void Writes::remove_unknown(const Search& search) {
     if (agent.empty() && !agents_.keys(search.by, search.id).empty()) continue;
     const core::RemovalRequest stored{search.by == By::check_id, search.id, agent};
     if (may_change_all) {
-      remove(stored.key());
+      store(stored.key());
     } else if (!registry_.core().refill().single) {
-      remove(stored.by_any_identity());
-      remove(stored.by_identity(request.caller->identity));
+      store(stored.by_any_identity());
+      store(stored.by_identity(request.caller->identity));
     }
   }
   execute_and_respond(search.exchange, std::move(commands));
@@ -202,8 +202,9 @@ void Writes::execute_and_respond(const ExchangePtr& exchange, std::vector<core::
   CommandBatch batch;
   for (core::Command& command : commands) {
     const auto* const cancel = std::get_if<core::Cancel>(&command);
-    const bool is_internal =
-        cancel != nullptr ? cancel->even_if_unknown : core::key_of_command(command).service == core::requests_service;
+    const std::string& service = core::key_of_command(command).service;
+    const bool is_internal = cancel != nullptr ? cancel->even_if_unknown
+                                               : service == core::host_drains_service || service == core::facts_service;
     const core::CallerPtr caller = is_internal ? nullptr : exchange->request.caller;  // for the audit log
     registry_.execute(caller, std::move(command), /*confirm=*/true, batch.one_more());
   }

@@ -67,7 +67,7 @@ std::vector<Target> targets_in(const core::Segment& segment, std::string_view ta
       continue;
     if (!tag.empty() && !shows_tag(entry->record, payload, tag)) continue;
     target.port = model::endpoint_of(payload).port;
-    target.weight = core::current_weight(entry->record, payload);
+    target.weight = core::current_weight(*entry, payload);
     out.push_back(target);
   }
   return out;

@@ -104,7 +104,7 @@ muster::eureka::InstanceOut EntryWriter::describe(const core::Entry& entry) {
 /// Leaves metadata_ empty if the metadata of the payload can be written unchanged.
 void EntryWriter::apply_metadata_overrides(const core::Entry& entry) {
   metadata_.clear();
-  const core::MetadataOverrides* metadata_overrides = entry.record.metadata_overrides.get();
+  const core::MetadataOverrides* metadata_overrides = entry.shown_patches();
   const bool patched = metadata_overrides != nullptr && !metadata_overrides->empty();
   const bool zone = !payload_.zone.empty();
   if (!patched && !zone) return;

@@ -42,12 +42,11 @@ wire::HostOut* HostReader::describe(const core::Entry& entry, const wire::Servic
   if (!model::unpack(*entry.record.registration->payload, payload_)) return nullptr;
   const std::string_view spelling = wire::spelling_of(payload_, name.key);
   if (!spelling.empty() && spelling != name.spelled) return nullptr;
-  wire::to_host(payload_, entry.record.metadata_overrides.get(), !spelling.empty(),
-                core::zone_of(entry.record, payload_), host_);
+  wire::to_host(payload_, entry.shown_patches(), !spelling.empty(), core::zone_of(entry.record, payload_), host_);
   if (host_.id.empty()) host_.id = entry.id;
   if (host_.weight_is_scaled && core::registered_value(payload_, "consul-weights"))
-    host_.weight = std::min(static_cast<double>(core::current_weight(entry.record, payload_)) / model::usual_weight,
-                            wire::weight_max);
+    host_.weight =
+        std::min(static_cast<double>(core::current_weight(entry, payload_)) / model::usual_weight, wire::weight_max);
   // Two kinds of instances have the reported status DOWN when they have failed: those of another API that have checks,
   // and those that muster-sync has copied from another registry.
   const bool has_failed = entry.visible == core::Status::down &&
@@ -57,7 +56,7 @@ wire::HostOut* HostReader::describe(const core::Entry& entry, const wire::Servic
   // The reported status DOWN hides a drain, but Nacos's callers must not get the instance.
   const core::Status status = core::status_under(core::override_value(entry.record), entry.record);
   host_.enabled = (status == core::Status::up || status == core::Status::down) &&
-                  core::override_value(entry.record) != core::Status::out_of_service &&
+                  core::override_value(entry.record) != core::Status::out_of_service && !entry.is_drained_by_split() &&
                   (entry.standing.rank == core::Rank::own || entry.visible == core::Status::up);
   return &host_;
 }

@@ -21,7 +21,7 @@ constexpr std::size_t clusters_bytes_max = 512;
 model::Metadata shown_metadata(const core::Entry& entry) {
   const model::PayloadView payload = model::unpacked(*entry.record.registration->payload);
   wire::HostOut host;
-  wire::to_host(payload, entry.record.metadata_overrides.get(), /*spelled=*/true, {}, host);
+  wire::to_host(payload, entry.shown_patches(), /*spelled=*/true, {}, host);
   return {host.metadata.begin(), host.metadata.end()};
 }
 

@@ -96,6 +96,7 @@ Register an instance of a service, renew it, find it, remove it:
 /v1/watchers            who watches a service; needs ?service=demo
 /v1/calls               who calls a service, and what it calls, as in ?service=demo
 /v1/overrides           statuses that operators set for instances that are not registered now
+/v1/deregistrations     deregistrations of the last hour that can be undone
 /v1/self-preservation   instances that stay listed although they stopped renewing, and why
 /v1/peers               the other nodes of the cluster, and whether they are reachable
 /v1/diff                whether the other nodes have the same registry

@@ -2,6 +2,7 @@ target_sources(muster_api PRIVATE
   registration.cpp
   beside_node.cpp
   calls.cpp
+  deregistrations.cpp
   drain_requests.cpp
   dry_run.cpp
   event_query.cpp
@@ -16,6 +17,7 @@ target_sources(muster_api PRIVATE
   problems.cpp
   reads.cpp
   recovery.cpp
+  releases.cpp
   search/counts.cpp
   search/host_rows.cpp
   search/hosts.cpp

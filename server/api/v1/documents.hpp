@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "proto/model/caller_report.hpp"
 #include "proto/peer/notices.hpp"
 #include "server/api/http/problem.hpp"
 #include "server/api/v1/event_query.hpp"
@@ -65,7 +66,7 @@ using DisruptedServices = std::function<DisruptedList()>;
 
 struct Retirement {
   std::string document;
-  core::Cancel store;  ///< execute it before the response
+  core::PutFact store;  ///< execute it before the response
 };
 using Retired = std::variant<Retirement, Problem>;
 using Retire = std::function<Retired(peer::RetiredKind kind, std::string name, const core::Caller& caller)>;
@@ -79,6 +80,14 @@ struct RecoveryActions {
   std::function<void(const core::Caller&, const SnapshotDone& done)> snapshot = {};
   /// DELETE /v1/data-wait. Returns whether the node was waiting.
   std::function<bool(const core::Caller&)> stop_waiting = {};
+};
+
+struct ReleaseActions {
+  /// The body of GET /v1/services/{service}/split. Empty if the service has none.
+  std::function<std::string(const std::string& service)> split_document = [](const std::string&) { return ""; };
+  /// The address of a node of an earlier release, or an empty text.
+  std::function<std::string()> node_without_splits = [] { return ""; };
+  std::function<void(const model::CallerReport&)> take_report = [](const model::CallerReport&) {};
 };
 
 /// Writes a document that names only these services.
@@ -102,6 +111,7 @@ struct Documents {
     return none;
   };
   HistoryJson history = {};
+  ReleaseActions releases = {};
 };
 
 }  // namespace muster::api::v1

@@ -10,7 +10,7 @@
 
 namespace muster::api::v1 {
 
-enum class EventSubject : std::uint8_t { instance, preservation, node, service, unknown };
+enum class EventSubject : std::uint8_t { instance, preservation, node, service, split, unknown };
 
 struct EventCause {
   std::uint8_t number;  ///< stored in events.db, and equal to the row's index
@@ -46,6 +46,9 @@ inline constexpr auto event_causes = std::to_array<EventCause>({
     {22, "outage_ended", EventSubject::service},
     {23, "failover_began", EventSubject::service},
     {24, "failover_ended", EventSubject::service},
+    {25, "split_set", EventSubject::split},
+    {26, "split_ended", EventSubject::split},
+    {27, "version_taken_back", EventSubject::split},
 });
 static_assert(event_causes.size() <= 32, "EventQuery::causes has one bit for each");
 

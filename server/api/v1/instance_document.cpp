@@ -45,14 +45,14 @@ muster::v1::OverrideOut override_out(const core::Record& record) {
   return out;
 }
 
-void InstanceDocument::open(const core::Entry& entry) {
+void InstanceDocument::open(const core::Entry& entry, const core::MetadataOverrides* patches) {
   entry_ = &entry;
   last_check_.reset();
   model::unpack(*entry.record.registration->payload, payload_);
   metadata_.assign(payload_.metadata.begin(), payload_.metadata.end());
   metadata_overrides_.clear();
+  if (patches != nullptr) apply_metadata_overrides(metadata_, *patches);
   if (!entry.record.metadata_overrides) return;
-  apply_metadata_overrides(metadata_, *entry.record.metadata_overrides);
   for (const auto& [key, change] : *entry.record.metadata_overrides) {
     const auto registered = core::registered_value(payload_, key);
     if (change.value != registered || (key == "zone" && zone() != model::effective_zone(payload_)))
@@ -95,6 +95,8 @@ muster::v1::InstanceOut InstanceDocument::content(core::LeaseState state) const 
     out.unreachable = {core::WallMs{entry_->presumed_dead_s} * 1000, core::reason_of_presumption(*entry_)};
   }
   out.fails_open = entry_->visible == core::Status::up && entry_->standing.doubt == core::Doubt::failing;
+  if (const auto& allotment = entry_->allotment)
+    out.share = {allotment->share, allotment->own_weight, allotment->is_drained};
   out.lease = registration.lease;
   out.lease_state = core::to_string(state);
   out.incarnation = registration.incarnation;

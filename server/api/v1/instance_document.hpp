@@ -19,7 +19,9 @@ muster::v1::OverrideOut override_out(const core::Record& record);
 class InstanceDocument {
  public:
   /// Selects the entry that the other functions use. It must live until the next call.
-  void open(const core::Entry& entry);
+  void open(const core::Entry& entry) { open(entry, entry.shown_patches()); }
+  /// The same, but without the metadata that a split adds.
+  void open_as_stored(const core::Entry& entry) { open(entry, entry.record.metadata_overrides.get()); }
   /// Adds the last result of its check to the document of one instance.
   void add_last_check(const core::Node& node);
 
@@ -45,6 +47,8 @@ class InstanceDocument {
                      std::span<const std::string> warnings, std::string_view sent) const;
 
  private:
+  void open(const core::Entry& entry, const core::MetadataOverrides* patches);
+
   const core::Entry* entry_ = nullptr;
   model::PayloadView payload_;
   std::vector<std::pair<std::string_view, std::string_view>> metadata_;

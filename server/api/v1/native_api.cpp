@@ -6,11 +6,13 @@
 
 #include "proto/model/service_name.hpp"
 #include "server/api/http/problem.hpp"
+#include "server/api/v1/deregistrations.hpp"
 #include "server/api/v1/exchange.hpp"
 #include "server/api/v1/preconditions.hpp"
 #include "server/api/v1/problems.hpp"
 #include "server/api/v1/reads.hpp"
 #include "server/api/v1/recovery.hpp"
+#include "server/api/v1/releases.hpp"
 #include "server/api/v1/writes.hpp"
 
 namespace muster::api::v1 {
@@ -18,7 +20,8 @@ namespace {
 
 using RouteHandler =
     std::variant<void (Reads::*)(const ExchangePtr&), void (Writes::*)(const ExchangePtr&), void (Writes::*)(Exchange&),
-                 void (Watches::*)(const ExchangePtr&), void (Recovery::*)(const ExchangePtr&)>;
+                 void (Watches::*)(const ExchangePtr&), void (Recovery::*)(const ExchangePtr&),
+                 void (Releases::*)(const ExchangePtr&), void (Deregistrations::*)(const ExchangePtr&)>;
 
 constexpr Route<RouteHandler> routes[] = {
     {"/v1/services", Method::get, Role::read, &Reads::services},
@@ -60,11 +63,17 @@ constexpr Route<RouteHandler> routes[] = {
     {"/v1/history", Method::get, Role::read, &Reads::history},
     {"/v1/watchers", Method::get, Role::read, &Reads::watchers},
     {"/v1/calls", Method::get, Role::read, &Reads::calls},
+    {"/v1/services/{service}/split", Method::get, Role::read, &Releases::show_split},
+    {"/v1/services/{service}/split", Method::put, Role::operate, &Releases::set_split},
+    {"/v1/services/{service}/split", Method::delete_, Role::operate, &Releases::end_split},
+    {"/v1/reports", Method::post, Role::read, &Releases::report},
+    {"/v1/deregistrations", Method::get, Role::read, &Deregistrations::list},
+    {"/v1/services/{service}/instances/{id}/restore", Method::put, Role::operate, &Deregistrations::restore},
 };
 
 Traffic traffic_of(const Route<RouteHandler>& route) {
   if (route.path.text().ends_with("/renew")) return Traffic::heartbeat;
-  return route.method == Method::get ? Traffic::read : Traffic::write;
+  return route.method == Method::get || route.role == Role::read ? Traffic::read : Traffic::write;
 }
 
 /// Whether the path has an id that is an unencoded URL.
@@ -114,7 +123,8 @@ class NativeApi::Impl {
         recovery_(access, documents.recovery),
         watches_(registry, background, settings_.watch, settings_.instance),
         reads_(registry, background, access, watches_, documents),
-        writes_(registry, access, settings_, std::move(documents.retire)) {}
+        writes_(registry, access, settings_, std::move(documents.retire)),
+        releases_(registry, settings_, writes_, std::move(documents.releases)) {}
 
   void handle(const Request& request, Responder& responder);
   void reconfigure(Settings settings) { settings_ = std::move(settings); }
@@ -137,6 +147,13 @@ class NativeApi::Impl {
   void run(void (Recovery::*handler)(const ExchangePtr&), Exchange& exchange) {
     (recovery_.*handler)(std::make_shared<const Exchange>(std::move(exchange)));
   }
+  void run(void (Releases::*handler)(const ExchangePtr&), Exchange& exchange) {
+    (releases_.*handler)(std::make_shared<const Exchange>(std::move(exchange)));
+  }
+  void run(void (Deregistrations::*handler)(const ExchangePtr&), Exchange& exchange) {
+    if (const auto problem = check_named_services(exchange)) return exchange.respond(problem_response(*problem));
+    (deregistrations_.*handler)(std::make_shared<const Exchange>(std::move(exchange)));
+  }
   void run(void (Watches::*handler)(const ExchangePtr&), Exchange& exchange) {
     if (const auto problem = check_named_services(exchange)) return exchange.respond(problem_response(*problem));
     (watches_.*handler)(std::make_shared<const Exchange>(std::move(exchange)));
@@ -149,6 +166,8 @@ class NativeApi::Impl {
   Watches watches_;  ///< refers to settings_
   Reads reads_;      ///< refers to watches_
   Writes writes_;    ///< refers to settings_
+  Releases releases_;
+  Deregistrations deregistrations_{registry_};
 };
 
 void NativeApi::Impl::handle(const Request& request, Responder& responder) {

@@ -145,6 +145,10 @@ std::vector<std::string_view> split_at_commas(std::string_view value) {
   return parts;
 }
 
+std::optional<Problem> refusal_of_plain_request(const Exchange& exchange, const Registry& registry) {
+  return registry.ready() ? refuse_parameters(exchange.target.query) : not_ready_problem();
+}
+
 std::optional<Problem> refuse_parameters(const Query& query) {
   if (query.empty()) return std::nullopt;
   return unknown_parameter(query.front().first, {});

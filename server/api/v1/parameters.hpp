@@ -11,7 +11,9 @@
 
 #include "proto/model/status.hpp"
 #include "proto/model/version.hpp"
+#include "server/api/common/registry.hpp"
 #include "server/api/http/warning.hpp"
+#include "server/api/v1/exchange.hpp"
 #include "server/api/v1/problems.hpp"
 #include "server/api/v1/target.hpp"
 #include "server/core/values/command.hpp"
@@ -77,6 +79,8 @@ Problem unknown_parameter(std::string_view name, std::span<const std::string_vie
 
 /// Refuses all parameters. For resources that have none.
 std::optional<Problem> refuse_parameters(const Query& query);
+/// For a request without parameters that needs the whole registry.
+std::optional<Problem> refusal_of_plain_request(const Exchange& exchange, const Registry& registry);
 
 /// The header with the number of nodes that have a write.
 inline constexpr std::string_view acknowledged_header = "Muster-Acknowledged";

@@ -45,6 +45,8 @@ std::string_view replacement_text(core::Replacement replacement) {
       return "cancelled";
     case core::Replacement::unknown:
       return "unknown";
+    case core::Replacement::restored:
+      return "restored";
   }
   return {};
 }
@@ -158,6 +160,35 @@ Problem unknown_node(std::string_view name) {
 
 Problem still_in_use(std::string detail) {
   return make(409, "still-in-use", "Still in use", std::move(detail));
+}
+
+Problem nothing_to_restore() {
+  return make(404, "nothing-to-restore", "Nothing to restore",
+              "It was not deregistered in the last hour, has left by itself, or has a client that returns by itself. "
+              "GET /v1/deregistrations lists what can be restored.");
+}
+
+Problem no_split(const std::string& service) {
+  return make(404, "no-split", "The service has no split", "The service " + service + " has no split.");
+}
+
+Problem no_calls_left(const std::string& service) {
+  return make(409, "no-calls-left", "No instance would get calls",
+              "With this split, no instance of " + service +
+                  " that is UP would get calls. Check the names of the service and its versions. To set it all the "
+                  "same, send \"force\": true, or use --force in the CLI.");
+}
+
+Problem splits_unknown_at(const std::string& node) {
+  return make(
+      409, "earlier-release", "A node does not know splits",
+      "The node " + node + " runs a release without splits, so its callers would ignore this one. Upgrade it first.");
+}
+
+Problem too_many_splits() {
+  return make(409, "too-many-splits", "Too many splits",
+              std::to_string(core::rules_of(core::FactKind::split).count_max) +
+                  " services have a split, or had one in the last 7 days. End those that are no longer needed.");
 }
 
 Problem unknown_preservation(std::string_view kind, std::string_view name) {

@@ -35,6 +35,11 @@ Problem unknown_instance();
 Problem unknown_node(std::string_view name);
 /// What should be retired is not gone.
 Problem still_in_use(std::string detail);
+Problem nothing_to_restore();
+Problem no_split(const std::string& service);
+Problem no_calls_left(const std::string& service);
+Problem splits_unknown_at(const std::string& node);
+Problem too_many_splits();
 Problem unknown_preservation(std::string_view kind, std::string_view name);
 Problem unknown_scope_kind(std::string_view kind);
 

@@ -468,13 +468,14 @@ void Writes::retire(const ExchangePtr& exchange) {
                         : retire_(peer::RetiredKind::service, exchange->key.service, caller);
   if (const auto* problem = std::get_if<Problem>(&retired)) return refuse(*exchange, *problem);
   const Retirement& retirement = std::get<Retirement>(retired);
-  registry_.execute(nullptr, retirement.store, [exchange, text = retirement.document](const core::Outcome& outcome) {
-    Response response;
-    response.content_type = json_type;
-    response.text = text;
-    if (outcome.not_stored) add_warning(response, not_stored_warning);
-    exchange->respond(std::move(response));
-  });
+  registry_.execute(exchange->request.caller, retirement.store,
+                    [exchange, text = retirement.document](const core::Outcome& outcome) {
+                      Response response;
+                      response.content_type = json_type;
+                      response.text = text;
+                      if (outcome.not_stored) add_warning(response, not_stored_warning);
+                      exchange->respond(std::move(response));
+                    });
 }
 
 }  // namespace muster::api::v1

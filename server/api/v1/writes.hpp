@@ -37,9 +37,10 @@ class Writes {
   void release_preservation(const ExchangePtr& exchange);
   void retire(const ExchangePtr& exchange);
 
- private:
   /// The body, decompressed if necessary. If it is invalid, responds with the error and returns none.
   std::optional<std::string_view> body(const Exchange& exchange, std::string& storage) const;
+
+ private:
   /// Executes a registration if the preconditions of the request are true for its instance.
   void register_if_true(const ExchangePtr& exchange, core::Register command, bool wait_for_peer,
                         std::function<void(core::Outcome)> done);

@@ -4,6 +4,7 @@
 #include <memory>
 #include <variant>
 
+#include "proto/peer/caller_report.hpp"
 #include "proto/peer/decode.hpp"
 #include "proto/peer/encode.hpp"
 #include "server/app/process/clock.hpp"
@@ -104,6 +105,7 @@ void Cluster::peer_up(const net::PeerInfo& peer) {
   data_reports_.link_up(peer.origin);
   notices_.link_up(peer.origin);
   watchers_.link_up(peer.origin);
+  releases_.link_up(peer.origin, peer.address, has(peer::facts_capability));
   settings_.link_up(peer.origin, peer.address, peer.key);
   send_settings();
   registry_.notify(
@@ -118,6 +120,7 @@ void Cluster::peer_down(model::Origin origin, net::EndCause cause, const std::st
   data_reports_.link_down(origin);
   notices_.link_down(origin);
   watchers_.link_down(origin);
+  releases_.link_down(origin);
   settings_.link_down(origin);
   if (cause == net::EndCause::message_refused) link_log_.log_clock_refused(origin, reason);
   registry_.notify(core::PeerDown{origin, net::has_left(cause)});
@@ -147,6 +150,8 @@ void Cluster::on_message(model::Origin origin, std::string_view message) {
     data_reports_.receive(origin, *report);
   } else if (auto notices = peer::decode_notices(message)) {
     notices_.receive(origin, *std::move(notices));
+  } else if (const auto of_caller = peer::decode_caller_report(message)) {
+    releases_.receive(*of_caller);
   } else {
     ++counts_.kinds_unknown;
   }

@@ -19,6 +19,7 @@
 #include "server/app/cluster/link_log.hpp"
 #include "server/app/cluster/notice_exchange.hpp"
 #include "server/app/cluster/peer_list.hpp"
+#include "server/app/cluster/release_links.hpp"
 #include "server/app/cluster/settings_comparison.hpp"
 #include "server/app/cluster/watcher_links.hpp"
 #include "server/app/process/log.hpp"
@@ -53,6 +54,7 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
   DataReports& data_reports() { return data_reports_; }
   NoticeExchange& notices() { return notices_; }
   WatcherLinks& watchers() { return watchers_; }
+  ReleaseLinks& releases() { return releases_; }
 
   using PeerObserver = std::function<void(const net::PeerInfo&)>;
   /// `linked` is called for each new link, before any message of it, and `barred` for each that cluster.allow refuses.
@@ -103,6 +105,7 @@ class Cluster final : public net::Peers::Owner, public PeerTransport {
   DataReports data_reports_{peers_};
   NoticeExchange notices_{peers_, registry_};
   WatcherLinks watchers_{peers_, list_, registry_};
+  ReleaseLinks releases_{peers_};
   SettingsComparison settings_;
   ClusterCounts counts_;
   PeerObserver linked_;

@@ -15,6 +15,14 @@ bool WatcherCensus::ask_for_calls(const api::v1::WatchersQuery& query,
   return collect(query, [done = std::move(done)](const Answers& answers) { done(collected_calls(answers)); });
 }
 
+void WatcherCensus::count(const std::string& service, std::function<void(std::uint64_t)> done) {
+  collect({.service = service, .limit = 1}, [done = std::move(done)](const Answers& answers) {
+    std::uint64_t total = 0;
+    for (const NodeWatchers& node : answers) total += node.watchers.total;
+    done(total);
+  });
+}
+
 bool WatcherCensus::collect(const api::v1::WatchersQuery& query, Reader reader) {
   if (rounds_.size() >= rounds_max && !rounds_.contains(query)) {
     const auto ended = std::ranges::find_if(rounds_, [](const auto& each) { return each.second.result != nullptr; });

@@ -40,6 +40,8 @@ class WatcherCensus {
   bool ask(const api::v1::WatchersQuery& query, Done done);
   /// See api::v1::CollectCalls.
   bool ask_for_calls(const api::v1::WatchersQuery& query, std::function<void(api::v1::CollectedCalls)> done);
+  /// Passes the number of watchers of a service, unless too many queries wait.
+  void count(const std::string& service, std::function<void(std::uint64_t)> done);
   void receive(const model::Origin& from, peer::WatchersMessage message);
 
  private:

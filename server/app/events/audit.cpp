@@ -97,11 +97,6 @@ void Audit::add_refusal(const std::string& line) {
     drop_line();
 }
 
-void Audit::add_retirement(std::string_view kind, const std::string& name, const core::Caller& caller,
-                           core::WallMs at_ms) {
-  add(retirement_line(kind, name, caller, node_, at_ms));
-}
-
 void Audit::add_node_action(std::string_view action, std::string_view result, const core::Caller& caller,
                             core::WallMs at_ms) {
   add(node_action_line(action, result, caller, node_, at_ms));

@@ -43,8 +43,6 @@ class Audit {
   void add(const api::Request& request, api::RefusalReason reason, const api::Problem& problem);
   /// Writes a line only if a rule of this node made the change. So each change is in the log of one node.
   void add(const core::Change& change);
-  /// `kind` is "service" or "node".
-  void add_retirement(std::string_view kind, const std::string& name, const core::Caller& caller, core::WallMs at_ms);
   /// A request that concerns this node as a whole.
   void add_node_action(std::string_view action, std::string_view result, const core::Caller& caller,
                        core::WallMs at_ms);

@@ -3,6 +3,7 @@
 #include "config/printable.hpp"
 #include "proto/model/payload.hpp"
 #include "proto/v1/json_writer.hpp"
+#include "server/core/encoding/splits.hpp"
 #include "server/core/encoding/stored_requests.hpp"
 #include "server/core/values/probe.hpp"
 
@@ -69,6 +70,25 @@ struct CommandFields {
   }
   void operator()(const core::ReleasePreservation& command) const {
     out.text("action", "release_preservation").text("scope", core::to_string(command.kind)).text("name", command.name);
+  }
+  void operator()(const core::UndoCancel& command) const { action("restore", command.key); }
+  void operator()(const core::PutFact& command) const {
+    const core::Fact fact = core::fact_named_by(command.key);
+    if (fact.kind == core::FactKind::split)
+      write_split_action(fact.name, command.value ? core::split_in(*command.value) : std::nullopt);
+    else if (fact.kind == core::FactKind::take_back)
+      out.text("action", "take_back").text("service", fact.name);
+    else
+      out.text("action", "retire")
+          .text("scope", fact.kind == core::FactKind::retired_node ? "node" : "service")
+          .text("name", fact.name);
+  }
+  void write_split_action(const std::string& service, const std::optional<model::Split>& split) const {
+    out.text("action", split ? "split" : "end_split").text("service", service);
+    if (!split) return;
+    out.key("shares").open_object();
+    for (const auto& [version, share] : split->shares) out.key(version).raw(model::percent_text(share));
+    out.close_object().boolean("guard", split->is_guarded);
   }
   void operator()(const core::Renew&) const {}
   void operator()(const core::RenewMany&) const {}
@@ -147,14 +167,6 @@ std::string allowed_line(const core::Command& command, const core::Caller& calle
     if (!caller.gateway.empty()) out.text("gateway", caller.gateway);
     std::visit(CommandFields{out}, command);
     out.text("result", audited_result(result));
-  });
-}
-
-std::string retirement_line(std::string_view kind, const std::string& name, const core::Caller& caller,
-                            std::uint64_t node, core::WallMs at_ms) {
-  return audit_line("allowed", node, at_ms, [&](v1::JsonWriter& out) {
-    out.text_or_null("identity", caller.identity).text("address", caller.address);
-    out.text("action", "retire").text("scope", kind).text("name", name).text("result", "changed");
   });
 }
 

@@ -18,8 +18,6 @@ bool is_audited(const core::Command& command);
 /// A command that a client was allowed to send. `node` is the id of this node.
 std::string allowed_line(const core::Command& command, const core::Caller& caller, core::Result result,
                          std::uint64_t node, core::WallMs at_ms);
-std::string retirement_line(std::string_view kind, const std::string& name, const core::Caller& caller,
-                            std::uint64_t node, core::WallMs at_ms);
 std::string node_action_line(std::string_view action, std::string_view result, const core::Caller& caller,
                              std::uint64_t node, core::WallMs at_ms);
 /// A refused request. The line has neither the headers nor the query, since they may contain secrets.

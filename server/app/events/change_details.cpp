@@ -9,7 +9,6 @@ namespace {
 using api::v1::Aspect;
 
 constexpr std::string_view weight_key = "weight";
-constexpr std::string_view version_key = "version";
 constexpr std::string_view catalog_node_key = "consul-node";
 
 const model::Override* drain_of(const core::Record& record) {
@@ -52,14 +51,14 @@ ChangeDetails ChangeReader::read(const core::Change& change) {
     if (change.cause == core::Cause::drained) out.drain = drain_of(record);
   }
   if (!record.registration) return out;
-  after_.open(*change.entry);
+  after_.open_as_stored(*change.entry);
   out.address = after_.payload().address;
   out.host_name = after_.payload().host_name;
-  out.version = after_.metadata(version_key).value_or(std::string_view());
+  out.version = after_.metadata(model::version_key).value_or(std::string_view());
   if (!change.new_status) {
     if (change.earlier && change.earlier->record.metadata_overrides) {  // the removal may have ended them
-      before_.open(*change.earlier);
-      out.version = before_.metadata(version_key).value_or(std::string_view());
+      before_.open_as_stored(*change.earlier);
+      out.version = before_.metadata(model::version_key).value_or(std::string_view());
     }
     return out;
   }
@@ -71,7 +70,7 @@ ChangeDetails ChangeReader::read(const core::Change& change) {
   }
   if (!change.earlier) return out;
 
-  before_.open(*change.earlier);
+  before_.open_as_stored(*change.earlier);
   if (before_.metadata(weight_key) != after_.metadata(weight_key)) {
     out.changed.add(Aspect::weight);
     out.old_weight = before_.metadata(weight_key).value_or("");
@@ -79,7 +78,7 @@ ChangeDetails ChangeReader::read(const core::Change& change) {
   }
   if (!same_metadata(before_, after_)) {
     out.changed.add(Aspect::metadata);
-    if (const auto earlier = before_.metadata(version_key); earlier && *earlier != out.version)
+    if (const auto earlier = before_.metadata(model::version_key); earlier && *earlier != out.version)
       out.previous_version = *earlier;
   }
   if (!same_endpoint(before_.payload(), after_.payload())) out.changed.add(Aspect::endpoint);

@@ -107,6 +107,7 @@ void EventHistory::resize(std::size_t events_max) {
 }
 
 void EventHistory::add(const core::Change& change) {
+  if (change.circumstance == core::Circumstance::split) return;  // one event tells the split for all its instances
   // The nodes have now recorded a failure for which this one has hidden the instance already.
   if (change.cause == core::Cause::unreachable && change.earlier && change.earlier->presumed_dead()) return;
   // There may be thousands of copies, and ServiceOutages makes one event for all of them.
@@ -164,6 +165,20 @@ void EventHistory::note_starts(std::span<const core::PeerView> peers, core::Wall
                .reason = "it was down together with this node"};
     record(back, ToldEvents::Source::other);
   }
+}
+
+void EventHistory::add(const core::Fact& fact, const core::Node& node) {
+  const std::optional<SplitNews> news = split_news(fact, node.split(fact.name));
+  if (!news) return;
+  Event event{.at_ms = fact.since_ms,
+              .node = fact.version.origin.node,
+              .clock = fact.version.clock,
+              .cause = news->cause,
+              .scope = core::ScopeKind::service,
+              .name = fact.name,
+              .by = fact.by,
+              .reason = news->reason};
+  record(event, fact.version.origin == settings_.self ? ToldEvents::Source::own_write : ToldEvents::Source::other);
 }
 
 void EventHistory::record(Event& event, ToldEvents::Source source, const core::Entry* before) {

@@ -54,6 +54,8 @@ class EventHistory : public parts::Reporter {
   /// Call it once a second. It records which peers have started since this node's earlier run, and so were down with
   /// it.
   void note_starts(std::span<const core::PeerView> peers, core::WallMs now_ms);
+  /// Records that a split has begun, changed or ended. Other facts are no events.
+  void add(const core::Fact& fact, const core::Node& node);
   /// Records what outages() has to tell, unless add() has attached that to the change that has caused it.
   void record_events_of_services();
   /// A node that is cut off misses what happens at the others, so that time becomes a gap.

@@ -63,7 +63,7 @@ void EventLog::add(const core::Change& change) {
   events_.add(change);
   if (change.circumstance == core::Circumstance::check_failing && ++silent_checks_ == 1)
     sum_up(silent_check_, text_of(*change.entry));
-  if (change.is_unseen()) return;
+  if (change.is_unseen() || change.circumstance == core::Circumstance::split) return;
   empty_services_.update(*change.entry->service, change.service_empty, change.at_ms,
                          change.cause == core::Cause::cancelled);
   if (change.past) return;
@@ -133,6 +133,13 @@ void EventLog::add(const core::PreservationChange& change, core::WallMs at_ms) {
     log_->warn("preservation ended scope={} name={} instances={} failing={} reason={}",
                core::to_string(preservation.kind), config::quoted(preservation.name), preservation.instances,
                preservation.failing, config::quoted(preservation.reason));
+}
+
+void EventLog::add(const core::Fact& fact, const core::Node& node) {
+  events_.add(fact, node);
+  if (const std::optional<SplitNews> news = split_news(fact, node.split(fact.name)))
+    log_->info("{} service={} by={} reason={}", api::v1::event_cause(news->cause).name, config::quoted(fact.name),
+               config::quoted(fact.by), config::quoted(news->reason));
 }
 
 void EventLog::add(const core::NodeChange& change, core::WallMs at_ms) {

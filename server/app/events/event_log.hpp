@@ -26,6 +26,7 @@ class EventLog {
   void add(const core::Change& change);
   void add(const core::PreservationChange& change, core::WallMs at_ms);
   void add(const core::NodeChange& change, core::WallMs at_ms);
+  void add(const core::Fact& fact, const core::Node& node);
   /// Call it before this node closes its links, which looks as if its peers had left.
   void ignore_nodes() { ignores_nodes_ = true; }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "proto/model/utf8.hpp"
+#include "server/app/releases/split_document.hpp"
 #include "server/core/encoding/shown_reason.hpp"
 #include "server/store/snapshot_format.hpp"
 
@@ -41,6 +42,7 @@ std::string_view reason_behind(const core::Change& change) {
                                                    : "its check gets no response";
     case core::Circumstance::check_passing:
       return "its check gets a response again";
+    case core::Circumstance::split:
     case core::Circumstance::absent:
     case core::Circumstance::none:
       break;
@@ -80,11 +82,23 @@ std::uint8_t event_cause_of(const core::Change& change) {
       return cause_number("check_failing");
     case core::Circumstance::check_passing:
       return cause_number("check_passing");
+    case core::Circumstance::split:
     case core::Circumstance::absent:
     case core::Circumstance::none:
       break;
   }
   return cause_number(change.cause);
+}
+
+std::optional<SplitNews> split_news(const core::Fact& fact, const std::optional<core::ServiceSplit>& split) {
+  if (fact.kind == core::FactKind::split && !fact.value) return SplitNews{cause_number("split_ended"), ""};
+  if (!split) return std::nullopt;
+  if (fact.version == split->fact.version) return SplitNews{cause_number("split_set"), shares_text(split->asked)};
+  if (fact.kind != core::FactKind::take_back || split->taken_back.empty()) return std::nullopt;
+  SplitNews out{cause_number("version_taken_back"), ""};
+  for (const auto& [version, comparison] : split->taken_back)
+    out.reason.append(out.reason.empty() ? "" : "; ").append(comparison_text(version, comparison));
+  return out;
 }
 
 Event EventMaker::of(const core::Change& change) {

@@ -8,11 +8,19 @@
 #include "server/app/events/change_details.hpp"
 #include "server/app/events/event.hpp"
 #include "server/core/values/events.hpp"
+#include "server/core/values/portions.hpp"
 
 namespace muster::app {
 
 /// Differs from the cause that watchers get where that would mislead an operator.
 std::uint8_t event_cause_of(const core::Change& change);
+
+struct SplitNews {
+  std::uint8_t cause = 0;
+  std::string reason;
+};
+/// None if the fact is not about the present split of its service, or its end.
+std::optional<SplitNews> split_news(const core::Fact& fact, const std::optional<core::ServiceSplit>& split);
 
 /// Turns the reports of the core into events. An event is valid as long as its report, and until the next call.
 class EventMaker {

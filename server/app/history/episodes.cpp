@@ -23,6 +23,18 @@ void cut_to_limit(Episodes& episodes) {
   list.resize(episodes_max);
 }
 
+Episode episode_of_split(const SplitEvent& event, const Texts& texts) {
+  const bool is_taken_back = event.cause == cause_number("version_taken_back");
+  const std::string_view by_operator = event.cause == cause_number("split_set") ? "split" : "split ended";
+  return {.from = event.from,
+          .until = event.from,
+          .kind = is_taken_back ? "taken back" : by_operator,
+          .subject = texts[event.service],
+          .text = texts[event.text],
+          .service = event.service,
+          .is_problem = is_taken_back};
+}
+
 Text id_in(const InstanceEvent* event) {
   return event->id;
 }
@@ -91,6 +103,7 @@ Episodes episodes_of(PackedEvents& events, const Coverage& coverage) {
     for (Episode& episode : service.episodes) take(std::move(episode));
   }
   failures.finish(take);
+  for (const SplitEvent& event : events.of_splits) take(episode_of_split(event, events.texts));
   std::ranges::stable_sort(events.of_registry, {}, &RegistryEvent::from);
   std::vector<Episode> others;
   add_registry_episodes(events.of_registry, coverage, others);

@@ -163,6 +163,10 @@ void PackedEvents::add(const Event& event) {
          .served_by = texts.add(event.host_name),
          .is_failover = !event.is_of_outage(),
          .is_end = event.cause == cause_number("outage_ended") || event.cause == cause_number("failover_ended")});
+  } else if (event.subject() == EventSubject::split) {
+    std::string text(event.reason.empty() ? "all versions get calls by their own weights" : event.reason);
+    if (!event.by.empty()) text.append(", by ").append(event.by);
+    of_splits.push_back({at, add_service(event.name), event.cause, texts.add(text)});
   } else if (event.is_of_node() || event.cause == cause_number("preservation_began")) {
     std::string subject(event.name);
     if (event.is_preservation()) {
@@ -182,7 +186,7 @@ std::size_t PackedEvents::bytes() const {
   constexpr std::size_t map_entry_bytes = 40;
   return texts.bytes() + (names_.size() + services_.size() + addresses_.size()) * map_entry_bytes +
          of_instances.size() * instance_event_bytes + failures_ * failure_bytes +
-         of_outages.size() * outage_event_bytes + of_registry.size() * registry_event_bytes;
+         of_outages.size() * outage_event_bytes + (of_registry.size() + of_splits.size()) * registry_event_bytes;
 }
 
 }  // namespace muster::app::history

@@ -105,6 +105,14 @@ struct RegistryEvent {
   std::string reason = {};
 };
 
+/// A split was set or ended, or its guard has acted.
+struct SplitEvent {
+  Moment from = {};
+  Text service = {};
+  std::uint8_t cause = 0;  ///< see api::v1::event_causes
+  Text text = {};
+};
+
 struct PackedEvents {
   /// Whoever adds events stops here. The episodes need the rest of about 50 MB.
   static constexpr std::size_t bytes_max = std::size_t{31} << 20;
@@ -124,6 +132,7 @@ struct PackedEvents {
   std::vector<InstanceEvent> of_instances;
   std::vector<OutageEvent> of_outages;
   std::vector<RegistryEvent> of_registry;
+  std::vector<SplitEvent> of_splits;
   bool has_left_reserves_out = false;
 
  private:

@@ -23,6 +23,10 @@ bool brings_version(const Episode& one) {
   return one.kind == "deployment" && one.previous_version != Text::none;
 }
 
+bool is_of_split(const Episode& one) {
+  return one.kind == "split" || one.kind == "split ended" || one.kind == "taken back";
+}
+
 /// Returns one episode that spans the group. The caller sets its subject and text.
 Episode folded(Burst<Episode> group) {
   Episode out = *group.front();
@@ -97,7 +101,7 @@ std::vector<Episode> summary_of(const std::vector<Episode>& episodes, const Text
   lines.reserve(episodes.size());
   std::vector<const Episode*> of_hosts, rest;
   for (const Episode& one : episodes) {
-    if (one.is_broken || one.about == Episode::About::registry) {
+    if (one.is_broken || one.about == Episode::About::registry || is_of_split(one)) {
       lines.push_back(one);
     } else if (!one.is_detail) {
       (one.host == Text::none ? rest : of_hosts).push_back(&one);

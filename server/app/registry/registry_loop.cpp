@@ -225,6 +225,10 @@ void RegistryLoop::pass_on(std::vector<core::Change>& changes) {
 }
 
 void RegistryLoop::apply(core::Effects& effects, core::WallMs at_ms) {
+  for (const core::Fact& fact : effects.facts) {
+    events_.add(fact, node_);
+    ++facts_revision_;
+  }
   if (!effects.changes.empty()) pass_on(effects.changes);
   for (const core::PreservationChange& preservation : effects.preservations) events_.add(preservation, at_ms);
   for (const core::NodeChange& node : effects.nodes) events_.add(node, at_ms);

@@ -132,6 +132,8 @@ class RegistryLoop final : public api::Registry {
   core::Snapshot snapshot() { return node_.snapshot(); }
   std::uint64_t clock() const { return node_.clock(); }
   std::uint64_t clock_limit() const { return node_.clock_limit(); }
+  /// Grows with each of Effects::facts.
+  std::uint64_t facts_revision() const { return facts_revision_; }
 
  private:
   class Subscriber;
@@ -168,6 +170,7 @@ class RegistryLoop final : public api::Registry {
   boost::asio::steady_timer timer_;
   core::Monotonic wanted_{0};                      ///< when the core must be called next
   core::Monotonic armed_{core::Monotonic::max()};  ///< when the timer fires; never after wanted_
+  std::uint64_t facts_revision_ = 0;
   core::RequestId last_id_ = 0;
   /// Requests that the core did not reply to at once.
   std::unordered_map<core::RequestId, std::function<void(core::Outcome)>> open_;

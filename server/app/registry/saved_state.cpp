@@ -10,7 +10,6 @@
 #include "server/app/registry/known_ports_file.hpp"
 #include "server/app/settings/settings_map.hpp"
 #include "server/core/encoding/dated_writes.hpp"
-#include "server/core/encoding/stored_requests.hpp"
 #include "server/core/merge/merge.hpp"
 #include "server/parts/interface/start_refused.hpp"
 #include "server/store/clock_mark.hpp"
@@ -37,10 +36,10 @@ constexpr char unreachable_chunk = 'U';  ///< which records in the records chunk
 /// The extensions of the records before it. Up to 0.7.0, it also has whole records with unusual keys. The chunk is a
 /// peer::Repair message, so it refers to no other chunk, and can grow as messages do.
 constexpr char later_chunk = 'L';
-constexpr char notices_chunk = 'N';  ///< a peer::Notices message with the retirements
-constexpr char ports_chunk = 'P';    ///< known ports, only in backups
-/// SavedRetirements::listed_ms as a decimal number. Files of 0.6.0 and earlier lack this chunk.
-/// Without it, the reader falls back on the file's modification time, which is less exact.
+constexpr char ports_chunk = 'P';  ///< known ports, only in backups
+// Releases up to 0.7.0 write a peer::Notices message with the retirements. 0.7.0 adds the time at which they had their
+// ages, as a decimal number.
+constexpr char notices_chunk = 'N';
 constexpr char retirements_time_chunk = 'T';
 constexpr std::size_t ports_per_chunk = 16'384;
 constexpr std::size_t records_per_chunk = 256;
@@ -52,7 +51,8 @@ class ChunkReader final : public store::SnapshotSink {
 
   void begin() override {
     saved_.records.clear();
-    saved_.retirements = {};
+    saved_.retirements.clear();
+    retirements_listed_ms_.reset();
     saved_.ports.clear();
     saved_.known = saved_.floors = {};
     known_ = floors_ = false;
@@ -81,10 +81,10 @@ class ChunkReader final : public store::SnapshotSink {
         add(join_last_run(later_records_from(bytes)));
         return true;
       case notices_chunk:
-        saved_.retirements.list = peer::decode_notices(bytes).value_or(peer::Notices{}).retirements;
+        saved_.retirements = peer::decode_notices(bytes).value_or(peer::Notices{}).retirements;
         return true;
       case retirements_time_chunk:
-        std::from_chars(bytes.data(), bytes.data() + bytes.size(), saved_.retirements.listed_ms);
+        std::from_chars(bytes.data(), bytes.data() + bytes.size(), retirements_listed_ms_.emplace());
         return true;
       case ports_chunk:
         std::ranges::copy(decode_known_ports(bytes), std::back_inserter(saved_.ports));
@@ -100,6 +100,7 @@ class ChunkReader final : public store::SnapshotSink {
   }
 
   const peer::Unusable& unusable() const { return unusable_; }
+  std::optional<core::WallMs> retirements_listed_ms() const { return retirements_listed_ms_; }
 
  private:
   static bool vector_from(std::string_view bytes, model::VersionVector& out) {
@@ -158,6 +159,7 @@ class ChunkReader final : public store::SnapshotSink {
   bool known_ = false;
   bool floors_ = false;
   peer::Unusable unusable_;
+  std::optional<core::WallMs> retirements_listed_ms_;
 };
 
 /// Collects records and writes them in chunks.
@@ -218,13 +220,11 @@ std::vector<core::KeyedRecord> read_checked(const std::string& directory, const 
 }
 
 /// After a rollback the snapshot may be newer than the rows, so they are filtered in the same way.
-void add_database(const std::string& directory, core::WallMs now_ms, SavedState& saved, Log& log) {
+void add_database(const std::string& directory, SavedState& saved, Log& log) {
   bool has_rows = false, has_unusable_row = false;
   store::DatabaseReading read = store::read_database(directory, [&](const store::Row& row) {
     has_rows = true;
     if (const auto item = record_of_row(row.bytes)) {
-      if (auto retirement = core::retirement_in(item->key, item->record, now_ms))
-        saved.retirements.list.push_back(std::move(*retirement));
       if (auto news = core::lacking(item->record, saved.known))
         saved.later_writes.push_back({item->key, std::move(*news)});
     } else {
@@ -276,14 +276,13 @@ SavedState read_saved_state(const std::string& directory, core::WallMs now_ms, L
   if (saved.found) {
     const core::WallMs ran_ms = std::max<core::WallMs>(read.written_wall_ms, mark.written_wall_ms);
     saved.away = std::chrono::milliseconds(std::max<core::WallMs>(now_ms - ran_ms, 0));
-    const core::WallMs listed_ms = saved.retirements.listed_ms > 0 ? saved.retirements.listed_ms : read.written_wall_ms;
-    for (peer::Retirement& one : saved.retirements.list) one.age_ms += std::max<core::WallMs>(now_ms - listed_ms, 0);
+    const core::WallMs listed_ms = std::min(reader.retirements_listed_ms().value_or(read.written_wall_ms), now_ms);
+    for (peer::Retirement& one : saved.retirements) one.stamp = listed_ms - one.age_ms;
   }
-  saved.retirements.listed_ms = now_ms;
   if (saved.found)
     log->info("restored file={} age_s={} records={} bytes={}", read.file,
               std::max<core::WallMs>(now_ms - read.written_wall_ms, 0) / 1000, saved.records.size(), read.bytes);
-  add_database(directory, now_ms, saved, log);
+  add_database(directory, saved, log);
   std::ranges::copy(read_known_ports(directory), std::back_inserter(saved.ports));
   if (saved.served_before)
     log->warn("this data directory has been used before but has no valid snapshot: starting with {}",
@@ -300,13 +299,10 @@ store::Problem read_saved_file(const std::string& path, SavedState& saved) {
 }
 
 std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotOutput& file,
-                                const SavedRetirements& retirements, std::span<const core::KnownPort> ports) {
+                                std::span<const core::KnownPort> ports) {
   ChunkWriter writer(file);
   bool good = writer.add(known_chunk, peer::encode_vector(snapshot.known)) &&
               writer.add(floors_chunk, peer::encode_vector(snapshot.floors));
-  if (!retirements.list.empty())
-    good = good && writer.add(notices_chunk, peer::encode_notices({{}, retirements.list})) &&
-           writer.add(retirements_time_chunk, std::to_string(retirements.listed_ms));
   for (std::size_t at = 0; good && at < ports.size(); at += ports_per_chunk)
     good = writer.add(ports_chunk, encode_known_ports(ports.subspan(at, std::min(ports_per_chunk, ports.size() - at))));
   const auto add = [&](const core::EntryPtr& entry) { good = good && writer.add(entry); };

@@ -16,17 +16,13 @@
 // The chunks of a snapshot and the rows of the database: what a node writes into them, and reads at its next start.
 namespace muster::app {
 
-struct SavedRetirements {
-  std::vector<peer::Retirement> list;
-  core::WallMs listed_ms = 0;  ///< the time at which they had the ages in `list`
-};
-
 /// The state that was found on disk at the start.
 struct SavedState {
   std::deque<core::KeyedRecord> records;
   std::vector<core::KeyedRecord> later_writes;  ///< durable writes that the snapshot lacks
   bool has_damaged_database = false;
-  SavedRetirements retirements;
+  /// Those that a snapshot of 0.7.0 or earlier has in a chunk of their own. Each has its time as its stamp.
+  std::vector<peer::Retirement> retirements;
   std::vector<core::KnownPort> ports;  ///< from a restored backup, and from the file `known-ports`
   model::VersionVector known;
   model::VersionVector floors;
@@ -49,7 +45,7 @@ store::Problem read_saved_file(const std::string& path, SavedState& saved);
 
 /// Adds the chunks of the snapshot to the file. Returns their size in bytes. The file reports errors at its commit.
 std::uint64_t write_saved_state(const core::Snapshot& snapshot, store::SnapshotOutput& file,
-                                const SavedRetirements& retirements = {}, std::span<const core::KnownPort> ports = {});
+                                std::span<const core::KnownPort> ports = {});
 
 // The rows of the database. Each is a message of the peer protocol.
 store::Row row_of(const core::Entry& entry);

@@ -17,19 +17,13 @@ constexpr std::chrono::milliseconds growth_check_period{2'000};
 /// The clock mark is ahead by the time until it is written again, plus this. So no write has to wait for the mark.
 constexpr std::chrono::milliseconds mark_ahead{120'000};
 
-SavedRetirements saved_now(const Retirements& retirements) {
-  const core::WallMs now_ms = Clock::wall_ms();
-  return {retirements.list(now_ms), now_ms};
-}
-
 }  // namespace
 
 Snapshots::Snapshots(boost::asio::io_context& loop, std::string directory, std::chrono::milliseconds period,
-                     RegistryLoop& registry, const Retirements& retirements, Log& log)
+                     RegistryLoop& registry, Log& log)
     : directory_(std::move(directory)),
       period_(period),
       registry_(registry),
-      retirements_(retirements),
       log_(log),
       mark_(directory_),
       timer_(loop),
@@ -42,8 +36,7 @@ void Snapshots::wait(std::chrono::milliseconds span) {
   timer_.expires_after(span);
   timer_.async_wait([this](const boost::system::error_code& error) {
     if (error) return;
-    const bool has_retired = retirements_.revision() != retirements_written_ && problem_.empty();
-    if (Clock::monotonic() >= next_ || has_grown() || has_retired) write();
+    if (Clock::monotonic() >= next_ || has_grown()) write();
     wait(std::min(period_, growth_check_period));
   });
 }
@@ -57,7 +50,7 @@ std::uint64_t Snapshots::mark_wanted() const {
 
 bool Snapshots::changed_since(const core::Snapshot& snapshot) const {
   return figures_.written == 0 || !(snapshot.known == known_written_) || registry_.content_root() != content_written_ ||
-         snapshot.dead.size != dead_written_ || retirements_.revision() != retirements_written_;
+         snapshot.dead.size != dead_written_;
 }
 
 /// Whether the registry has grown by a quarter since the last snapshot. Returns false while the node copies the
@@ -74,15 +67,14 @@ void Snapshots::write() {
   // Only a write shows that a problem has ended.
   const bool changed = changed_since(*under_way_) || !problem_.empty();
   const std::uint64_t mark = mark_wanted();
-  const auto job = [this, snapshot = under_way_, mark, changed, ports = registry_.core().known_ports(),
-                    retirements = saved_now(retirements_)] {
-    Result result = changed ? write_file(*snapshot, retirements) : Result{};
+  const auto job = [this, snapshot = under_way_, mark, changed, ports = registry_.core().known_ports()] {
+    Result result = changed ? write_file(*snapshot) : Result{};
     write_ports(ports.list());
     if (auto problem = mark_.set(mark); problem && !result.problem) result.problem = std::move(problem);
     return result;
   };
-  const auto done = [this, changed, content = registry_.content_root(), revision = registry_.core().revision(),
-                     retirements = retirements_.revision()](std::optional<Result> result) {
+  const auto done = [this, changed, content = registry_.content_root(),
+                     revision = registry_.core().revision()](std::optional<Result> result) {
     if (!result) result = Result{directory_ + ": the snapshot cannot be written: " + job_failure_text};
     auto snapshot = std::exchange(under_way_, nullptr);
     if (changed && !result->problem) {
@@ -90,7 +82,6 @@ void Snapshots::write() {
       content_written_ = content;
       revision_written_ = revision;
       if (written_) written_(snapshot);
-      retirements_written_ = retirements;
       dead_written_ = snapshot->dead.size;
     }
     if (changed || result->problem) finished(*result);
@@ -100,11 +91,11 @@ void Snapshots::write() {
   if (!background_.submit(job, done)) under_way_ = nullptr;
 }
 
-Snapshots::Result Snapshots::write_file(const core::Snapshot& snapshot, const SavedRetirements& retirements) {
+Snapshots::Result Snapshots::write_file(const core::Snapshot& snapshot) {
   Result result;
   const auto began = Clock::monotonic();
   store::SnapshotWriter file(directory_);
-  result.bytes = write_saved_state(snapshot, file, retirements);
+  result.bytes = write_saved_state(snapshot, file);
   result.problem = std::move(file).commit();
   result.took = std::chrono::duration_cast<std::chrono::milliseconds>(Clock::monotonic() - began);
   return result;
@@ -136,7 +127,7 @@ bool Snapshots::write_last() {
   background_.stop();
   const core::Snapshot snapshot = registry_.snapshot();
   const std::uint64_t failed_before = figures_.failed;
-  if (changed_since(snapshot)) finished(write_file(snapshot, saved_now(retirements_)));
+  if (changed_since(snapshot)) finished(write_file(snapshot));
   write_ports(registry_.core().known_ports().list());
   const auto problem = mark_.set(mark_wanted());
   if (problem) log_->error("{}", *problem);

@@ -14,7 +14,6 @@
 #include "server/app/process/background.hpp"
 #include "server/app/process/log.hpp"
 #include "server/app/registry/registry_loop.hpp"
-#include "server/app/registry/retirements.hpp"
 #include "server/app/registry/saved_state.hpp"
 #include "server/parts/interface/reporter.hpp"
 #include "server/store/clock_mark.hpp"
@@ -35,7 +34,7 @@ struct SnapshotFigures {
 class Snapshots final : public parts::Reporter {
  public:
   Snapshots(boost::asio::io_context& loop, std::string directory, std::chrono::milliseconds period,
-            RegistryLoop& registry, const Retirements& retirements, Log& log);
+            RegistryLoop& registry, Log& log);
 
   /// Writes the last snapshot on the calling thread, if the registry has changed. Call it at the end. Returns false if
   /// writing has failed.
@@ -63,7 +62,7 @@ class Snapshots final : public parts::Reporter {
   void write();
   void write_ports(const std::vector<core::KnownPort>& ports);
   void finished(const Result& result);
-  Result write_file(const core::Snapshot& snapshot, const SavedRetirements& retirements);
+  Result write_file(const core::Snapshot& snapshot);
   std::uint64_t mark_wanted() const;
   bool changed_since(const core::Snapshot& snapshot) const;
   bool has_grown() const;
@@ -71,17 +70,15 @@ class Snapshots final : public parts::Reporter {
   std::string directory_;
   std::chrono::milliseconds period_;
   RegistryLoop& registry_;
-  const Retirements& retirements_;
   Log& log_;
   store::ClockMark mark_;  ///< the other thread uses it while a snapshot is being written
   SnapshotFigures figures_;
   std::uint64_t content_written_ = 0;
   Written written_;
   std::uint64_t revision_written_ = 0;
-  std::uint64_t retirements_written_ = 0;  ///< their revision
-  std::size_t dead_written_ = 0;           ///< forgetting a tombstone is no write, and changes no content
-  std::size_t instances_then_ = 0;         ///< when the last snapshot was started
-  core::Monotonic next_{0};                ///< when the next one is due, unless the registry grows before
+  std::size_t dead_written_ = 0;    ///< forgetting a tombstone is no write, and changes no content
+  std::size_t instances_then_ = 0;  ///< when the last snapshot was started
+  core::Monotonic next_{0};         ///< when the next one is due, unless the registry grows before
   model::VersionVector known_written_;
   std::uint64_t ports_written_ = 0;  ///< a sum over them; only the thread that writes uses it
   std::string problem_;

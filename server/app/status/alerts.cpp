@@ -89,8 +89,8 @@ bool is_about_a_limit(const peer::Fault& fault) {
 }  // namespace
 
 Alerts::Alerts(boost::asio::io_context& loop, const NodeStatus& status, LoadSource load, const Snapshots* snapshots,
-               RegistryLoop& registry, NoticeExchange& notices, Retirements& retirements, EventLog& events,
-               Attention& attention, StoppedServices& stopped, Log& log)
+               RegistryLoop& registry, NoticeExchange& notices, const Retirements& retirements, EventLog& events,
+               Attention& attention, StoppedServices& stopped, ReleaseWatch& releases, Log& log)
     : status_(status),
       load_(std::move(load)),
       snapshots_(snapshots),
@@ -100,6 +100,7 @@ Alerts::Alerts(boost::asio::io_context& loop, const NodeStatus& status, LoadSour
       events_(events),
       attention_(attention),
       stopped_(stopped),
+      releases_(releases),
       log_(log),
       review_timer_(loop) {
   notices_.on_notices([this](const peer::Notices& received) { take_notices(received); });
@@ -136,9 +137,10 @@ OwnFacts Alerts::own_facts() const {
   return own;
 }
 
-void Alerts::review(bool retirements_changed) {
+void Alerts::review() {
   const ClusterFacts facts = status_.cluster_facts(/*with_retired=*/true);
-  retirements_.forget_old(facts.now_ms);
+  const bool retirements_changed =
+      std::exchange(facts_revision_, registry_.facts_revision()) != registry_.facts_revision();
   if (retirements_changed) {  // the list of retirements has less room
     events_.empty_services().forget_if([this](const api::v1::GoneService& service) {
       return retirements_.covers(peer::RetiredKind::service, service.name, service.since_ms);
@@ -155,6 +157,7 @@ void Alerts::review(bool retirements_changed) {
       events_.empty_services().adopt(service);
   }
   stopped_.review(registry_.core(), Clock::monotonic(), Clock::wall_ms());
+  releases_.review();
   RefusedRegistrations& refusals = registry_.refusals();
   refusals.forget_old(Clock::monotonic());
   for (const core::PeerView& peer : facts.peers)
@@ -191,8 +194,6 @@ void Alerts::take_notices(const peer::Notices& notices) {
     if (!retirements_.covers(peer::RetiredKind::service, outage.service, now_ms - outage.last_own_age_ms))
       events_.history().outages().adopt(registry_.core(), outage, now_ms);
   attention_.adopt(notices.flapping);
-  if (retirements_.merge(notices.retirements, now_ms))
-    boost::asio::post(review_timer_.get_executor(), [this] { review(/*retirements_changed=*/true); });
 }
 
 /// A client that may read only some services gets alerts that are made from the refusals of those.
@@ -242,6 +243,8 @@ std::string Alerts::document(const api::ServiceFilter& readable) {
   attention_.mark_replaced_versions(facts.notes.losses);
   facts.notes.starting = starting_instances(registry_, *services);
   facts.flapping = attention_.flapping(readable);
+  facts.avoided = releases_.avoided(readable);
+  facts.splits = releases_.splits(readable);
   facts.drains = attention_.drains(readable);
   facts.preserved = registry_.gauges().preserved;
   facts.may_lack = registry_.core().completeness() != core::Completeness::complete;

@@ -8,6 +8,7 @@
 
 #include "server/app/attention/attention.hpp"
 #include "server/app/registry/snapshots.hpp"
+#include "server/app/releases/release_watch.hpp"
 #include "server/app/status/alerts_document.hpp"
 #include "server/app/status/load.hpp"
 #include "server/app/status/missing_nodes.hpp"
@@ -23,12 +24,12 @@ class Alerts {
  public:
   /// The references must outlive this object. So must `snapshots`, which is null without a data directory.
   Alerts(boost::asio::io_context& loop, const NodeStatus& status, LoadSource load, const Snapshots* snapshots,
-         RegistryLoop& registry, NoticeExchange& notices, Retirements& retirements, EventLog& events,
-         Attention& attention, StoppedServices& stopped, Log& log);
+         RegistryLoop& registry, NoticeExchange& notices, const Retirements& retirements, EventLog& events,
+         Attention& attention, StoppedServices& stopped, ReleaseWatch& releases, Log& log);
   ~Alerts() { notices_.on_notices(nullptr); }
 
   /// Brings the alerts up to date now.
-  void review(bool retirements_changed = false);
+  void review();
   std::string document(const api::ServiceFilter& readable);
   const MissingNodes& missing_nodes() const { return missing_nodes_; }
 
@@ -44,15 +45,17 @@ class Alerts {
   const Snapshots* snapshots_;
   RegistryLoop& registry_;
   NoticeExchange& notices_;
-  Retirements& retirements_;
+  const Retirements& retirements_;
   EventLog& events_;
   Attention& attention_;
   StoppedServices& stopped_;
+  ReleaseWatch& releases_;
   Log& log_;
   MissingNodes missing_nodes_;
   OwnFaults own_faults_;
   std::vector<peer::Fault> faults_;      ///< at the last review
   std::uint64_t refusals_revision_ = 0;  ///< at the last review
+  std::uint64_t facts_revision_ = 0;     ///< at the last review
   boost::asio::steady_timer review_timer_;
 };
 

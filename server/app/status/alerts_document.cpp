@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <ranges>
 #include <set>
 #include <span>
 #include <string_view>
+#include <utility>
 
 #include "config/printable.hpp"
 #include "proto/model/service_name.hpp"
@@ -80,6 +82,10 @@ constexpr auto alert_rules = std::to_array<AlertRule>({
      "If they are dead, see `muster preservation list`, and release them."},
     {"MusterInstanceFlapping", false, "why-is-an-instance-flapping",
      "See `muster why NAME`, and read the application's log. If a deployment has brought this, roll it back."},
+    {"MusterVersionFails", false, "what-if-a-release-is-bad",
+     "`muster split NAME` has the counts. Give that version a share of 0, and stop or replace its instances."},
+    {"MusterInstanceAvoided", false, "what-if-a-release-is-bad",
+     "Its calls fail, or its callers cannot reach it. See `muster why NAME`, and read its log. Drain it meanwhile."},
     {"MusterDrainForgotten", false, "what-if-a-drain-was-forgotten",
      "If the work is done, end the drain with `muster undrain`. Otherwise give it an end."},
     {"MusterSettingsDiffer", false, "why-do-nodes-differ", "Make them equal on all nodes, and send SIGHUP."},
@@ -239,6 +245,42 @@ void add_flapping_alert(const std::vector<FlappingInstance>& flapping, std::vect
     out.back().advice = "The version that failed has been replaced. This alert ends 15 minutes after the last failure.";
 }
 
+void add_release_alerts(const AlertFacts& facts, std::vector<Alert>& out) {
+  std::vector<std::string> services, texts;
+  const auto add = [&](const char* name, const char* summary) {
+    if (services.empty()) return;
+    services.erase(std::ranges::unique(services).begin(), services.end());
+    out.push_back(about_services(name, summary, std::exchange(services, {})));
+    out.back().detail = some_names(std::exchange(texts, {}), 3);
+  };
+  for (const JudgedSplit& one : facts.splits) {
+    for (std::string& text : failures_of(one)) {
+      services.push_back(one.split.fact.name);
+      texts.push_back(std::move(text));
+    }
+  }
+  add("MusterVersionFails", "A version fails more often than the others in ");
+  for (const AvoidedInstance& one : facts.avoided) {
+    if (!one.is_avoided_by_half()) continue;
+    services.push_back(one.key.service);
+    texts.push_back(one.text());
+    texts.back().pop_back();  // its full stop
+  }
+  add("MusterInstanceAvoided", "Callers avoid an instance that is UP in ");
+}
+
+void write_releases(v1::JsonWriter& out, const AlertFacts& facts) {
+  constexpr std::size_t avoided_max = 1000;
+  out.key("avoided").open_array();
+  for (const AvoidedInstance& one : facts.avoided | std::views::take(avoided_max)) {
+    out.open_object().text("service", one.key.service).text("id", one.key.id);
+    out.count("avoided_by", one.avoided_by).count("callers", one.callers).text("text", one.text()).close_object();
+  }
+  out.close_array().key("splits").open_array();
+  for (const JudgedSplit& one : facts.splits) write_split(out, one);
+  out.close_array();
+}
+
 void add_reserve_alerts(const std::vector<api::v1::DisruptedService>& disrupted, std::vector<Alert>& out) {
   std::vector<std::string> failed, others;
   for (const api::v1::DisruptedService& service : disrupted)
@@ -278,6 +320,7 @@ void add_service_alerts(const AlertFacts& facts, std::vector<Alert>& out) {
     add_troubled_services(facts, out);
     add_reserve_alerts(facts.disrupted, out);
     add_flapping_alert(facts.flapping, out);
+    add_release_alerts(facts, out);
     add_drain_alert(facts, out);
     if (!facts.services_stopped.empty())
       out.push_back(
@@ -333,6 +376,7 @@ std::string alerts_document(const AlertFacts& facts) {
   for (const Alert& alert : alerts) write_alert(out, alert);
   write_notes(out.close_array().key("notes"), facts.notes, facts.cluster.now_ms);
   write_flapping(out, facts.flapping);
+  write_releases(out, facts);
   write_drains(out, facts.drains, facts.cluster.now_ms);
   write_refusals(out, facts.refusals, facts.cluster.now_ms);
   out.key("warnings").open_array();

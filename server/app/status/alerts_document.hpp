@@ -10,6 +10,8 @@
 #include "server/app/attention/drained_hosts.hpp"
 #include "server/app/attention/flapping_instances.hpp"
 #include "server/app/events/notes.hpp"
+#include "server/app/releases/avoided_instances.hpp"
+#include "server/app/releases/split_document.hpp"
 #include "server/app/status/peers_document.hpp"
 #include "server/app/status/refusal_report.hpp"
 #include "server/core/values/evidence.hpp"
@@ -34,6 +36,8 @@ struct AlertFacts {
   std::vector<std::string> services_stopped;
   std::size_t preserved = 0;
   std::vector<FlappingInstance> flapping;
+  std::vector<AvoidedInstance> avoided;
+  std::vector<JudgedSplit> splits;
   std::vector<DrainedHost> drains;
   std::vector<RefusalAtNode> refusals;
   NoteFacts notes;

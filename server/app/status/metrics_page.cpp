@@ -47,7 +47,7 @@ MetricsSnapshot MetricsPage::collect() {
   now.loop_lag = load.loop_lag;
   now.background_jobs = background_.jobs();
   now.cluster = status_.cluster_facts();
-  if (retirements_.has(peer::RetiredKind::node)) now.nodes_wanted = missing_nodes_.wanted();
+  if (retirements_.has_nodes()) now.nodes_wanted = missing_nodes_.wanted();
   for (const peer::Retirement& one : retirements_.list(now.cluster.now_ms))
     if (one.kind == peer::RetiredKind::node && !is_listed(now.cluster, one.name) &&
         std::ranges::count(now.cluster.peers, one.name, &core::PeerView::address) == 0)

@@ -54,7 +54,7 @@ ClusterFacts NodeStatus::cluster_facts(bool with_retired) const {
   out.links = cluster_.peers().status();
   discount_own_old_address(out, Clock::monotonic() - self_.started);
   out.differing_settings = cluster_.settings().differences();
-  if (with_retired || !retirements_.has(peer::RetiredKind::node)) return out;
+  if (with_retired || !retirements_.has_nodes()) return out;
   const ClusterFacts all = out;
   std::erase_if(out.peers, [&](const core::PeerView& one) { return is_retired(all, one, retirements_); });
   return out;

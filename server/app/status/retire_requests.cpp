@@ -8,7 +8,6 @@
 #include "proto/model/service_name.hpp"
 #include "proto/v1/json_writer.hpp"
 #include "server/api/v1/problems.hpp"
-#include "server/core/encoding/stored_requests.hpp"
 
 namespace muster::app {
 namespace {
@@ -70,17 +69,13 @@ api::v1::Retired RetireRequests::retire(peer::RetiredKind kind, std::string name
   if (auto problem = is_node ? refusal_to_retire_node(facts, name) : refusal_to_retire_service(name)) return *problem;
   const bool known = !is_node || alerts_.missing_nodes().knows(name) ||
                      std::ranges::count(facts.peers, name, &core::PeerView::address) > 0;
-  retirements_.add(kind, name, facts.now_ms);
-  alerts_.review(/*retirements_changed=*/true);
   const std::string_view noun = is_node ? "node" : "service";
   log_->info("retired {}={} by={}", noun, config::quoted(name), config::quoted(caller.name()));
-  if (audit_) audit_->add_retirement(noun, name, caller, facts.now_ms);
   std::string text;
   muster::v1::JsonWriter out(text);
   out.open_object().text("kind", noun).text("name", name).boolean("known", known);
   out.key("earlier_releases").open_array().close_array().close_object();
-  return api::v1::Retirement{std::move(text),
-                             core::command_to_store(core::key_of_retirement(kind, name), facts.now_ms)};
+  return api::v1::Retirement{std::move(text), Retirements::command_for(kind, name, facts.now_ms)};
 }
 
 }  // namespace muster::app

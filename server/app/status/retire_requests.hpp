@@ -4,7 +4,6 @@
 #include <string>
 
 #include "server/api/v1/documents.hpp"
-#include "server/app/events/audit.hpp"
 #include "server/app/status/alerts.hpp"
 
 namespace muster::app {
@@ -14,15 +13,9 @@ namespace muster::app {
 class RetireRequests {
  public:
   /// The references must outlive this object.
-  RetireRequests(const NodeStatus& status, Alerts& alerts, Retirements& retirements, const RegistryLoop& registry,
-                 const EventLog& events, std::optional<Audit>& audit, Log& log)
-      : status_(status),
-        alerts_(alerts),
-        retirements_(retirements),
-        registry_(registry),
-        events_(events),
-        audit_(audit),
-        log_(log) {}
+  RetireRequests(const NodeStatus& status, Alerts& alerts, const Retirements& retirements, const RegistryLoop& registry,
+                 const EventLog& events, Log& log)
+      : status_(status), alerts_(alerts), retirements_(retirements), registry_(registry), events_(events), log_(log) {}
 
   api::v1::Retired retire(peer::RetiredKind kind, std::string name, const core::Caller& caller);
 
@@ -32,10 +25,9 @@ class RetireRequests {
 
   const NodeStatus& status_;
   Alerts& alerts_;
-  Retirements& retirements_;
+  const Retirements& retirements_;
   const RegistryLoop& registry_;
   const EventLog& events_;
-  std::optional<Audit>& audit_;
   Log& log_;
 };
 

@@ -17,15 +17,14 @@ void SnapshotRequests::encode(const core::Caller& caller, const api::v1::Snapsho
     problem.detail = "Save the snapshot of another node: " + reason + ".";
     return done(problem);
   }
-  const core::WallMs now_ms = registry_.wall_ms();
-  auto job = [snapshot = registry_.snapshot(), retirements = SavedRetirements{retirements_.list(now_ms), now_ms},
-              ports = registry_.core().known_ports(), live_bytes = registry_.gauges().content_bytes] {
+  auto job = [snapshot = registry_.snapshot(), ports = registry_.core().known_ports(),
+              live_bytes = registry_.gauges().content_bytes] {
     // A buffer that grows needs up to three times its size, which a node near its memory limit does not have.
     std::size_t size = live_bytes;
     snapshot.dead.for_each([&](const core::EntryPtr& entry) { size += core::memory_of(*entry); });
     store::SnapshotBytes output;
     output.reserve(size);
-    write_saved_state(snapshot, output, retirements, ports.list());
+    write_saved_state(snapshot, output, ports.list());
     return std::move(output).finish();
   };
   const auto respond = [done](std::optional<std::optional<std::string>> result) {
@@ -33,7 +32,7 @@ void SnapshotRequests::encode(const core::Caller& caller, const api::v1::Snapsho
     const auto bytes = std::make_shared<const std::string>(std::move(**result));
     done(api::SharedBytes{bytes, *bytes});
   };
-  if (audit_) audit_->add_node_action("save_snapshot", "unchanged", caller, now_ms);
+  if (audit_) audit_->add_node_action("save_snapshot", "unchanged", caller, registry_.wall_ms());
   if (!background_.submit(std::move(job), respond)) done(api::v1::busy_problem());
 }
 

@@ -15,9 +15,9 @@ namespace muster::app {
 class SnapshotRequests {
  public:
   /// The references must outlive this object.
-  SnapshotRequests(const NodeStatus& status, RegistryLoop& registry, const Retirements& retirements,
-                   api::Background& background, std::optional<Audit>& audit)
-      : status_(status), registry_(registry), retirements_(retirements), background_(background), audit_(audit) {}
+  SnapshotRequests(const NodeStatus& status, RegistryLoop& registry, api::Background& background,
+                   std::optional<Audit>& audit)
+      : status_(status), registry_(registry), background_(background), audit_(audit) {}
 
   /// A node that is not ready refuses: its snapshot could replace a good backup by an empty one.
   void encode(const core::Caller& caller, const api::v1::SnapshotDone& done);
@@ -25,7 +25,6 @@ class SnapshotRequests {
  private:
   const NodeStatus& status_;
   RegistryLoop& registry_;
-  const Retirements& retirements_;
   api::Background& background_;
   std::optional<Audit>& audit_;
 };

@@ -105,9 +105,10 @@ std::size_t memory_of_live_instance(const Entry& entry) {
   return bytes + memory_of_check_target(target);
 }
 
-/// The hash that peers have of an instance which this node presumes dead, or keeps idle.
+/// The hash that peers have of an instance about which this node has decided something for itself.
 ContentHash hash_by_record_alone(Entry entry) {
   entry.visible = visible_status(entry.record);
+  entry.allotment.reset();
   return hash_of(entry);
 }
 
@@ -144,6 +145,7 @@ Service& Catalog::add_service(const std::string& name) {
   auto service = std::make_unique<Service>();
   service->name = std::make_shared<const std::string>(name);
   service->group = XXH3_64bits(name.data(), name.size()) % groups_.size();
+  if (const auto split = portions_.find(name); split != portions_.end()) service->portions = split->second.get();
   SummaryGroup& group = groups_[service->group];
   service->place = group.services.size();
   group.services.push_back(service.get());
@@ -213,8 +215,10 @@ void Catalog::count_in(Slot& slot) {
   if (entry.record.extensions) count_extensions(slot, true);
   if (entry.presumed_dead()) ++presumed_dead_, ++slot.service->presumed_dead;
   if (slot.service->standings) count_standing(*slot.service, entry, true);
+  if (slot.service->portions != nullptr) count_portion(*slot.service, entry, true);
   count_supply(slot, true);
-  tree_.add(slot, entry.presumed_dead() || entry.standing.is_idle ? hash_by_record_alone(entry) : hash);
+  const bool is_decided_here = entry.presumed_dead() || entry.standing.is_idle || entry.allotment;
+  tree_.add(slot, is_decided_here ? hash_by_record_alone(entry) : hash);
 }
 
 void Catalog::count_out(Slot& slot) {
@@ -234,6 +238,7 @@ void Catalog::count_out(Slot& slot) {
   if (entry.record.extensions) count_extensions(slot, false);
   if (entry.presumed_dead()) --presumed_dead_, --slot.service->presumed_dead;
   if (slot.service->standings) count_standing(*slot.service, entry, false);
+  if (slot.service->portions != nullptr) count_portion(*slot.service, entry, false);
   count_supply(slot, false);
   tree_.subtract(slot);
 }
@@ -241,6 +246,43 @@ void Catalog::count_out(Slot& slot) {
 void Catalog::count_standing(Service& service, const Entry& entry, bool add) {
   if (entry.standing.rank != Rank::own) add ? ++reserves_ : --reserves_;
   if (add ? service.standings->add(entry) : service.standings->remove(entry)) changed_standings_.insert(*service.name);
+}
+
+void Catalog::count_portion(const Service& service, const Entry& entry, bool add) {
+  service.portions->count(entry, add);
+  changed_portions_.insert(*service.name);
+}
+
+std::vector<Slot*> Catalog::set_portions(const std::string& service, std::unique_ptr<Portions> portions) {
+  std::vector<Slot*> slots;
+  if (const auto known = services_.find(service); known != services_.end()) {
+    if (portions || known->second->portions != nullptr) slots = live_slots_of(*known->second);
+    known->second->portions = portions.get();
+  }
+  if (portions) {
+    for (const Slot* slot : slots) portions->count(*slot->entry, /*adds=*/true);
+    portions->decide();
+    portions_[service] = std::move(portions);
+  } else {
+    portions_.erase(service);
+  }
+  return slots;
+}
+
+const Portions* Catalog::portions_of(std::string_view service) const {
+  const auto found = portions_.find(service);
+  return found == portions_.end() ? nullptr : found->second.get();
+}
+
+std::vector<Slot*> Catalog::take_unsettled_allotments() {
+  std::vector<Slot*> out;
+  while (out.empty() && !changed_portions_.empty()) {
+    const auto split = portions_.find(changed_portions_.extract(changed_portions_.begin()).value());
+    if (split == portions_.end() || !split->second->decide()) continue;
+    out = leaves_.slots_of(split->first);
+    std::erase_if(out, [&](const Slot* slot) { return split->second->is_settled(*slot->entry); });
+  }
+  return out;
 }
 
 void Catalog::set_silent_own(std::string_view service, std::size_t count) {

@@ -108,6 +108,13 @@ class Catalog {
   void set_silent_own(std::string_view service, std::size_t count);
   /// The same for Standings::set_most_have_failed().
   void set_most_have_failed(std::string_view service, bool have);
+  /// Sets or, with null, ends the split of a service, which need not exist. Returns its live slots, whose entries still
+  /// have their earlier allotments.
+  std::vector<Slot*> set_portions(const std::string& service, std::unique_ptr<Portions> portions);
+  /// Null unless the service has a split.
+  const Portions* portions_of(std::string_view service) const;
+  /// Returns the slots of one service whose allotments no longer fit its other instances. Empty if there are none.
+  std::vector<Slot*> take_unsettled_allotments();
   /// In no particular order.
   std::vector<const Service*> services_with_reserves() const;
   /// The number of live instances that are reserves.
@@ -156,6 +163,7 @@ class Catalog {
   void count_in(Slot& slot);
   void count_extensions(Slot& slot, bool add);
   void count_standing(Service& service, const Entry& entry, bool add);
+  void count_portion(const Service& service, const Entry& entry, bool add);
   void count_out(Slot& slot);
   void index_vips(Service& service, const Entry& entry, bool add);
 
@@ -186,6 +194,8 @@ class Catalog {
   std::size_t presumed_dead_ = 0;
   std::size_t reserves_ = 0;
   std::set<std::string> changed_standings_;
+  std::map<std::string, std::unique_ptr<Portions>, std::less<>> portions_;
+  std::set<std::string> changed_portions_;
   std::vector<Slot*> overdue_;
   AddressIndex addresses_;
   PortIndex ports_;

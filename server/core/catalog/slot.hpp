@@ -15,6 +15,7 @@
 #include "server/core/catalog/port_record.hpp"
 #include "server/core/catalog/scopes.hpp"
 #include "server/core/values/evidence.hpp"
+#include "server/core/values/portions.hpp"
 #include "server/core/values/record_memory.hpp"
 #include "server/core/values/reserve.hpp"
 #include "server/core/values/supply.hpp"
@@ -51,6 +52,7 @@ struct Service {
   std::size_t presumed_dead = 0;
   Supply supply;
   std::unique_ptr<Standings> standings;  ///< of its live instances; null unless one of them is a reserve
+  Portions* portions = nullptr;          ///< null unless it has a split; the catalog owns them
   Shortage shortage;
   std::size_t bytes = 0;                 ///< the part of Catalog::live_bytes() for its instances
   std::size_t bytes_with_room = 0;       ///< `bytes` after its last write before the registry was full

@@ -30,7 +30,9 @@ Version earlier_registration(const Record& record, const Field<Version>& relatio
 bool is_durable(const Record& record) {
   if (record.override_ || record.metadata_overrides || (record.registration && is_checked(record))) return true;
   if (!record.extensions) return false;
-  return std::ranges::any_of(*record.extensions, [](const auto& item) { return ends_other_writes(item.first); });
+  return std::ranges::any_of(*record.extensions, [](const auto& item) {
+    return ends_other_writes(item.first) || item.first == fact_extension;
+  });
 }
 
 Record bare_removal(Record record) {

@@ -30,6 +30,7 @@ inline constexpr ExtensionFamily wall_times{"at.", 6, 1};
 }  // namespace family
 
 inline constexpr std::string_view ledger_extension = "drains";
+inline constexpr std::string_view fact_extension = "fact";
 
 /// Null if the record has none with this name.
 const MetadataOverride* find_extension(const Record& record, std::string_view name);

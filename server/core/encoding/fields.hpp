@@ -84,6 +84,7 @@ inline constexpr Field<> override_by_gateway{"gateway_override"};  ///< has a la
 // See values/replacement.hpp.
 inline constexpr Field<Incarnation> barred{"barred"};  ///< the latest that may not return; a later cancel outdates it
 inline constexpr Field<Incarnation> left{"left"};      ///< the last that has left, if it is below a cancelled one
+inline constexpr Field<> restored{"restored"};         ///< an operator has undone the cancel before it
 
 // When the current status was first set. Setting it again keeps that time. See values/write_times.hpp.
 inline constexpr Field<WallMs> reported_since{"since.reported"}, overridden_since{"since.override"};

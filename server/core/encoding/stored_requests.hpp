@@ -3,17 +3,16 @@
 #include <optional>
 #include <string>
 
-#include "proto/peer/notices.hpp"
-#include "server/core/base/record.hpp"
+#include "server/core/encoding/facts.hpp"
 
-// Some requests are about something that has no record, or none that this node knows. Each is stored as the dated
-// cancel of an instance that never existed, which all releases keep for days. Node::removed_ms() of its key is its
-// time.
+// Some requests are about something that has no record, or none that this node knows. Each is stored as a fact of the
+// kind FactKind::request, of which only the time matters. But the drains of a host merge as those of an instance do, so
+// an instance that never existed carries them.
 namespace muster::core {
 
-// Such a request can affect every team, so only a role for all services covers these two.
-inline constexpr const char* requests_service = "muster-consul-deregistrations";
-inline constexpr const char* retirements_service = "muster-retirements";
+/// The service of those instances. They can affect every team, so only a role for all services covers it.
+inline constexpr const char* host_drains_service = "muster-consul-deregistrations";
+bool is_carrier_of_drain(const Key& key);
 
 /// The maintenance of a host begins or ends.
 struct HostRequest {
@@ -27,9 +26,7 @@ struct HostRequest {
 };
 
 /// An absent instance of this host, which can have its maintenance while no other does.
-inline Key holder_of_maintenance(const std::string& host) {
-  return {requests_service, "maintenance@" + host};
-}
+Key holder_of_maintenance(const std::string& host);
 
 /// A machine whose drain also covers the instances that register there later: see records/host_drains.hpp. The drain
 /// is that of an absent instance.
@@ -53,16 +50,13 @@ struct RemovalRequest {
   /// By a caller that may change all services.
   Key key() const;
   /// Any other caller stores both of these, so that the identities need not be tried for every instance.
-  Key by_identity(const std::string& identity) const { return {requests_service, key().id + "-by-" + identity}; }
-  Key by_any_identity() const { return {requests_service, key().id + "-team"}; }
+  Key by_identity(const std::string& identity) const { return {facts_service, key().id + "-by-" + identity}; }
+  Key by_any_identity() const { return {facts_service, key().id + "-team"}; }
 };
 
 /// The checked instances at an address and port are removed, but not the one with a lease that has this as its id.
 inline Key removal_of_checked_at(const Key& address) {
   return {address.service, "persistent@" + address.id};
 }
-
-Key key_of_retirement(peer::RetiredKind kind, const std::string& name);
-std::optional<peer::Retirement> retirement_in(const Key& key, const Record& record, WallMs now_ms);
 
 }  // namespace muster::core

@@ -40,7 +40,8 @@ void MaintenanceRules::keep_for_other_teams(const Key& key, const Maintenance& l
   if (!kept || std::ranges::find(commands, holder, key_of_command) != commands.end()) return;
   SetOverride drain = drain_for(holder, kept);
   drain.is_moved = drain.even_if_absent = true;
-  commands.insert(commands.end(), {command_to_store(holder), drain});
+  commands.insert(commands.end(),
+                  {Cancel{.key = holder, .even_if_unknown = true, .succeeds_without_disk = true}, drain});
 }
 
 VersionMs MaintenanceRules::last_request_ms(const HostRequest& request, const std::string& service,

@@ -85,6 +85,7 @@ Update ChangeFeed::update(const FollowedServices& services, const Position& posi
   if (applies(Rule::readers_learn_deletes) && !position.known.covers(replication_.floors()))
     return everything(services);
   if (replica_.has_repaired_within(settings_.change_retention)) return everything(services);
+  if (lacks_end_of_split(position.known)) return everything(services);
   if (applies(Rule::readers_drop_losses) && may_know_lost_writes(position.known)) return everything(services);
   Update out;
   out.revision = records_.revision();
@@ -131,7 +132,8 @@ void ChangeFeed::add_changes(const std::vector<ContentChange>& changes, Update& 
 void ChangeFeed::add_unknown(const std::string& service, const VersionVector& known, Update& update) const {
   const Catalog& catalog = records_.catalog();
   const auto add_live = [&](const EntryPtr& entry) {
-    if (!is_news(entry->record, known) && !entry->presumed_dead() && entry->standing.rank == Rank::own) return;
+    const bool is_decided_here = entry->presumed_dead() || entry->standing.rank != Rank::own || entry->allotment;
+    if (!is_news(entry->record, known) && !is_decided_here) return;
     const Cause cause = entry->action == Action::added ? Cause::registered : Cause::changed;
     update.changes.push_back(
         {0, cause, entry, catalog.find(*entry->service, entry->id)->lease_state(), /*removed=*/false});
@@ -148,6 +150,12 @@ void ChangeFeed::add_unknown(const std::string& service, const VersionVector& kn
     if (entry->record.tombstone && is_news(entry->record, known))
       update.changes.push_back({0, entry->record.tombstone->cause(), entry, LeaseState::ok, /*removed=*/true});
   });
+}
+
+/// No record of an instance shows that such a reader still has the weights and statuses of the split.
+bool ChangeFeed::lacks_end_of_split(const VersionVector& reader) const {
+  return std::ranges::any_of(facts_.all_of(FactKind::split),
+                             [&](const Fact& split) { return !split.value && !reader.covers(split.version); });
 }
 
 /// Whether a reader may have seen writes that were lost with their node. Nothing would replace them. Once a boot is

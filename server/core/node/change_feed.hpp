@@ -20,8 +20,13 @@ class ChangeFeed {
  public:
   /// The references must outlive this object.
   ChangeFeed(const Settings& settings, const Replication& replication, Records& records, const Tombstones& tombstones,
-             const Replica& replica)
-      : settings_(settings), replication_(replication), records_(records), tombstones_(tombstones), replica_(replica) {}
+             const Facts& facts, const Replica& replica)
+      : settings_(settings),
+        replication_(replication),
+        records_(records),
+        tombstones_(tombstones),
+        facts_(facts),
+        replica_(replica) {}
 
   DeltaViewPtr delta();
   DeltaViewPtr delta_since(std::uint64_t revision) const;
@@ -35,12 +40,14 @@ class ChangeFeed {
   void add_list(const std::string& service, Update& update) const;
   void add_changes(const std::vector<ContentChange>& changes, Update& update) const;
   void add_unknown(const std::string& service, const VersionVector& known, Update& update) const;
+  bool lacks_end_of_split(const VersionVector& reader) const;
   bool may_know_lost_writes(const VersionVector& reader) const;
 
   const Settings& settings_;
   const Replication& replication_;
   Records& records_;
   const Tombstones& tombstones_;
+  const Facts& facts_;
   const Replica& replica_;
 };
 

@@ -114,7 +114,8 @@ bool misses_its_instance(Result result) {
 }
 
 bool is_free(Replacement replacement) {
-  return replacement == Replacement::left || replacement == Replacement::evicted;
+  return replacement == Replacement::left || replacement == Replacement::evicted ||
+         replacement == Replacement::restored;
 }
 
 /// Adds to the outcome of a refused write what has become of the process that took the id. `slot` may be null.
@@ -327,6 +328,19 @@ Outcome Commands::cancel_unknown(const Cancel& command, Slot* slot) {
   if (command.even_if_unknown && applies(Rule::owners_times_decide))
     lifecycle_.cancel_by_time(slot != nullptr ? *slot : records_.slot(command.key), command);
   return {.result = unknown()};
+}
+
+Outcome Commands::execute(const UndoCancel& command) {
+  Slot* slot = records_.find(command.key);
+  if (slot == nullptr) return {.result = unknown()};
+  const Record& record = slot->entry->record;
+  if (slot->live || replacement_of(record, fenced(record)) == Replacement::restored)
+    return answer(Result::unchanged, *slot);
+  return {.result = lifecycle_.undo_cancel(*slot) ? Result::ok : unknown()};
+}
+
+Outcome Commands::execute(const PutFact& command) {
+  return {.result = facts_.put(command) ? Result::ok : Result::limit_reached};
 }
 
 Outcome Commands::execute(const SetStatus& command) {

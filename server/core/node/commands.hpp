@@ -16,6 +16,7 @@
 #include "server/core/node/outcome.hpp"
 #include "server/core/node/registrations.hpp"
 #include "server/core/node/status_writes.hpp"
+#include "server/core/records/facts.hpp"
 #include "server/core/records/overrides.hpp"
 #include "server/core/records/records.hpp"
 
@@ -35,7 +36,7 @@ class Commands {
            Leases& leases, Overrides& overrides, const Startup& startup, FailureDetector& detector, Checks& checks,
            Successors& successors, const Liveness& liveness, ClusterPreservation& cluster_preservation,
            Lifecycle& lifecycle, StatusWrites& status_writes, Registrations& registrations, const NodeNames& names,
-           MemoryBudget& budget, HostDrains& host_drains)
+           MemoryBudget& budget, HostDrains& host_drains, Facts& facts)
       : settings_(settings),
         time_(time),
         membership_(membership),
@@ -53,7 +54,8 @@ class Commands {
         registrations_(registrations),
         names_(names),
         budget_(budget),
-        host_drains_(host_drains) {}
+        host_drains_(host_drains),
+        facts_(facts) {}
 
   /// `caller` may be null.
   Outcome run(const Command& command, const Caller* caller);
@@ -82,6 +84,8 @@ class Commands {
   Outcome execute(const ClearOverride& command);
   Outcome execute(const ReadInstance& command);
   Outcome execute(const ReleasePreservation& command);
+  Outcome execute(const UndoCancel& command);
+  Outcome execute(const PutFact& command);
   Outcome cancel_unknown(const Cancel& command, Slot* slot);
   Outcome drain_host(SetOverride command, const std::string& address);
   Outcome set_override(const SetOverride& command);
@@ -111,6 +115,7 @@ class Commands {
   const NodeNames& names_;
   MemoryBudget& budget_;
   HostDrains& host_drains_;
+  Facts& facts_;
   const Caller* caller_ = nullptr;  ///< of the command that is being executed
   CommandCounts counts_;
 };

@@ -44,6 +44,8 @@ DurableWrites::Unstored DurableWrites::classify(const Command& command, const Ca
     } else if constexpr (std::is_same_v<Kind, Cancel>) {
       if (each.succeeds_without_disk) return Unstored::warning;
       return each.even_if_unknown || is_of_checked(each.key) ? Unstored::error : Unstored::not_durable;
+    } else if constexpr (std::is_same_v<Kind, PutFact>) {
+      return each.needs_disk ? Unstored::error : Unstored::warning;
     } else if constexpr (std::is_same_v<Kind, SetStatus>) {
       return is_of_checked(each.key) ? Unstored::warning : Unstored::not_durable;
     } else {

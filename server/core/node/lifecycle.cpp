@@ -57,6 +57,13 @@ void Lifecycle::cancel_by_time(Slot& slot, const Cancel& command) {
   remember_end(slot, settings_.tombstone_retention);
 }
 
+bool Lifecycle::undo_cancel(Slot& slot) {
+  if (!tombstones_.can_be_restored(*slot.entry) || is_checked(slot.entry->record)) return false;
+  records_.set_field(slot, field::restored);
+  remember_end(slot, settings_.tombstone_retention);
+  return true;
+}
+
 /// A status ends with its instance. Drains stay, unless there is no room for further ones without an instance.
 void Lifecycle::end_and_settle_override(Slot& slot, Record record, const Tombstone& tombstone) {
   const bool full =

@@ -40,6 +40,8 @@ class Lifecycle {
   void remove(Slot& slot, const Tombstone& tombstone, bool via_gateway, bool bars);
   /// Cancels all that was registered until now, or until Cancel::as_of_ms, at any node. The instance need not be live.
   void cancel_by_time(Slot& slot, const Cancel& command);
+  /// See UndoCancel. Returns false if there is nothing to undo.
+  bool undo_cancel(Slot& slot);
   /// Ends a live instance. Precondition: `record` is not live.
   void end(Slot& slot, Record record, Cause cause);
   /// Remembers a record that has ended, or that changed after its end. The node checks it again after `span`.

@@ -246,8 +246,10 @@ std::optional<std::string> Registrations::limit_for(const Key& key, const Slot* 
   if (records_.catalog().live() >= settings_.limits.instances) return "limits.instances";
   const Catalog& catalog = records_.catalog();
   // A service that has only archived records must not keep out a new one for days.
-  if (!catalog.knows_service(key.service) && (catalog.services() >= settings_.limits.services + lifecycle_.archived() ||
-                                              catalog.live_services() >= settings_.limits.services))
+  if (catalog.knows_service(key.service)) return std::nullopt;
+  const std::size_t uncounted = lifecycle_.archived() + (catalog.knows_service(facts_service) ? 1 : 0);
+  if (catalog.services() >= settings_.limits.services + uncounted ||
+      catalog.live_services() >= settings_.limits.services)
     return "limits.services";
   return std::nullopt;
 }

@@ -90,6 +90,7 @@ class Replica::KnowledgeOfSlot final : public LocalKnowledge {
 };
 
 void Replica::restore(const KeyedRecord& item) {
+  if (const auto fact = fact_from_cancel(item)) return restore(*fact);
   records_.clock().observe(newest(item.record));
   records_.clock().own(newest(item.record).clock);
   if (item.record.extensions) records_.clock().observe(resumed_version(item.record, time_.wall_ms()));
@@ -127,6 +128,7 @@ void Replica::corrupt(const Key& key) {
 }
 
 void Replica::apply(const KeyedRecord& item, const std::string& by) {
+  if (const auto fact = fact_from_cancel(item)) return apply(*fact, by);
   records_.clock().observe(newest(item.record));
   const auto news = unknown_part(item.record);
   if (!news) return;
@@ -153,6 +155,7 @@ StateCut Replica::ordered_cut() {
   for (const SegmentPtr& segment : view->segments)
     for (const EntryPtr& entry : segment->entries) live.add(entry);
   tombstones_.for_each_by_age([&](const Slot& slot) { dead.add(slot.entry); });
+  facts_.for_each_slot([&](const Slot& slot) { dead.add(slot.entry); });
   for (const auto* absent : {&overrides_.orphaned(), &overrides_.of_hosts()})
     for (const auto& [key, slot] : *absent)
       if (!tombstones_.has(*slot)) dead.add(slot->entry);
@@ -167,6 +170,7 @@ void Replica::begin_full_state(const model::Origin& peer, const VersionVector& f
 }
 
 void Replica::apply_full_state(const KeyedRecord& item, const VersionVector& cover) {
+  if (const auto fact = fact_from_cancel(item)) return apply_full_state(*fact, cover);
   records_.clock().observe(newest(item.record));
   const auto news = unknown_part(item.record);
   Slot* found = records_.find(item.key);
@@ -231,6 +235,7 @@ std::uint64_t Replica::deleted_until() const {
 void Replica::install(Slot& slot, const Record& own, const Record& news) {
   Record record = Draft::merge_with_drains(own, news, records_.versions());
   if (same_writes(record, slot.entry->record)) return;
+  if (is_fact(record) || is_fact(slot.entry->record)) return facts_.install(slot, std::move(record));
   if (fenced(record) > fenced(slot.entry->record)) slot.claims.note_cancel(time_.running());
   KnowledgeOfSlot local(*this, slot);
   record = corrected(std::move(record), slot.entry->record, local, records_.versions());

@@ -14,6 +14,7 @@
 #include "server/core/health/failure_detector.hpp"
 #include "server/core/leases/leases.hpp"
 #include "server/core/node/lifecycle.hpp"
+#include "server/core/records/facts.hpp"
 #include "server/core/records/overrides.hpp"
 #include "server/core/records/records.hpp"
 #include "server/core/records/tombstones.hpp"
@@ -26,7 +27,7 @@ class Replica final : public Replication::Store, public AntiEntropy::Store {
   /// The references must outlive this object.
   Replica(const Settings& settings, const RunningTime& time, Membership& membership, Replication& replication,
           Records& records, Leases& leases, Overrides& overrides, const Tombstones& tombstones, const Startup& startup,
-          const NodeNames& names, Checks& checks, FailureDetector& detector, Lifecycle& lifecycle)
+          const NodeNames& names, Checks& checks, FailureDetector& detector, Lifecycle& lifecycle, Facts& facts)
       : settings_(settings),
         time_(time),
         membership_(membership),
@@ -39,7 +40,8 @@ class Replica final : public Replication::Store, public AntiEntropy::Store {
         names_(names),
         checks_(checks),
         detector_(detector),
-        lifecycle_(lifecycle) {}
+        lifecycle_(lifecycle),
+        facts_(facts) {}
 
   // node.hpp documents these three.
   void restore(const KeyedRecord& item);
@@ -89,6 +91,7 @@ class Replica final : public Replication::Store, public AntiEntropy::Store {
   Checks& checks_;
   FailureDetector& detector_;
   Lifecycle& lifecycle_;
+  Facts& facts_;
   std::uint64_t defended_ = 0;
   /// When anti-entropy last corrected a record, in running time. Version vectors do not show such a change, so readers
   /// that come from another node get full lists for a while.

@@ -85,7 +85,9 @@ void Records::set_verdict(Slot& slot, std::optional<Evidence> evidence, bool is_
     publish_decision(slot, Cause::changed, shown == Doubt::none ? Circumstance::undoubted : Circumstance::doubted);
 }
 
-void Records::settle_reserves() {
+/// A split that drains instances may call for a reserve, and a reserve in use changes the weights.
+void Records::settle_decisions() {
+  settle_allotments();
   if (!catalog_.has_changed_standings()) return;
   for (auto slots = take_unsettled_reserves(catalog_); !slots.empty(); slots = take_unsettled_reserves(catalog_)) {
     for (Slot* slot : slots) {
@@ -93,6 +95,22 @@ void Records::settle_reserves() {
       publish_decision(*slot, Cause::changed, was_idle ? Circumstance::reserve_needed : Circumstance::reserve_idle);
     }
   }
+  settle_allotments();
+}
+
+void Records::set_portions(const std::string& service, std::unique_ptr<Portions> portions) {
+  publish_allotments(catalog_.set_portions(service, std::move(portions)));
+}
+
+void Records::settle_allotments() {
+  for (auto slots = catalog_.take_unsettled_allotments(); !slots.empty(); slots = catalog_.take_unsettled_allotments())
+    publish_allotments(slots);
+}
+
+/// Those that were drained come first, so that the service keeps instances that are UP in a switch of versions.
+void Records::publish_allotments(std::vector<Slot*> slots) {
+  std::ranges::stable_partition(slots, [](const Slot* slot) { return slot->entry->is_drained_by_split(); });
+  for (Slot* slot : slots) publish_decision(*slot, Cause::changed, Circumstance::split, slot->entry->presumed_dead_s);
 }
 
 /// Publishes a change that this node has decided for itself, and that leaves the record as it is.
@@ -131,6 +149,7 @@ void Records::publish(Slot& slot, Record record, Times times, Cause cause, Actio
   entry->visible = entry->presumed_dead() ? Status::down : visible_status(entry->record);
   const bool live = action != Action::deleted;
   if (live && is_checked(entry->record)) entry->succession = slot.entry->succession;
+  if (live && slot.service->portions != nullptr) slot.service->portions->allot(*entry);
   if (live) set_standing(catalog_, slot, *entry);
 
   EntryPtr earlier = slot.live ? slot.entry : nullptr;

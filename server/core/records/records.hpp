@@ -100,8 +100,11 @@ class Records {
   /// as it is. Readers are told of the doubt only if the service has a reserve.
   void set_verdict(Slot& slot, std::optional<Evidence> evidence, bool is_hidden, Doubt doubt,
                    Circumstance circumstance);
-  /// Lets each reserve begin or cease to be idle, if changes of other instances call for that.
-  void settle_reserves();
+  /// Lets each reserve begin or cease to be idle, and each instance in a split get its allotment, if changes of other
+  /// instances call for that.
+  void settle_decisions();
+  /// See Catalog::set_portions().
+  void set_portions(const std::string& service, std::unique_ptr<Portions> portions);
   void set_silent_own(std::string_view service, std::size_t count) { catalog_.set_silent_own(service, count); }
   void set_most_have_failed(std::string_view service, bool have) { catalog_.set_most_have_failed(service, have); }
   /// Precondition: the instance is live and checked.
@@ -159,6 +162,8 @@ class Records {
   void publish(Slot& slot, Record record, Times times, Cause cause, Action action, std::uint32_t presumed_dead_s,
                bool past = false);
   void publish_decision(Slot& slot, Cause cause, Circumstance circumstance, std::uint32_t presumed_dead_s = 0);
+  void publish_allotments(std::vector<Slot*> slots);
+  void settle_allotments();
   Change& report(const Slot& slot, Cause cause, const std::string& by, EntryPtr earlier = nullptr);
   void report_drain_of_absent(const Slot& slot, const Record& before);
   void store(Slot& slot, Record record, bool live);

@@ -5,6 +5,7 @@
 #include "server/core/base/rules.hpp"
 #include "server/core/base/settings.hpp"
 #include "server/core/encoding/dated_writes.hpp"
+#include "server/core/values/replacement.hpp"
 
 namespace muster::core {
 namespace {
@@ -78,8 +79,11 @@ bool Tombstones::is_only_for_archive(const Slot& slot, Monotonic retention) cons
   return is_removal_of_unknown(record) || (record.registration && is_checked(record) && age(slot) > retention);
 }
 
-Monotonic Tombstones::age(const Slot& slot) const {
-  const Record& record = slot.entry->record;
+bool Tombstones::can_be_restored(const Entry& entry) const {
+  return age(entry.record) < restore_time && needs_restore(entry.key(), entry.record);
+}
+
+Monotonic Tombstones::age(const Record& record) const {
   const Version end = record.tombstone ? record.tombstone->version() : newest(record);
   return std::chrono::milliseconds(std::max<WallMs>(time_.trusted().ms() - static_cast<WallMs>(time_of(end)), 0));
 }
@@ -87,7 +91,8 @@ Monotonic Tombstones::age(const Slot& slot) const {
 bool Tombstones::may_forget(Slot& slot, std::size_t peers) {
   // A peer that still does not know of the delete after this time is faulty.
   const bool long_dead = time_.running() - slot.ended_ > Membership::member_memory;
-  if (long_dead || replication_.may_forget(slot.entry->record, peers, time_.running())) return true;
+  const bool may_return = can_be_restored(*slot.entry) && !is_checked(slot.entry->record);  // those are archived
+  if (long_dead || (!may_return && replication_.may_forget(slot.entry->record, peers, time_.running()))) return true;
   wheel_.set(slot, time_.running() + check_period);
   return false;
 }

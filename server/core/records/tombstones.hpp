@@ -41,13 +41,16 @@ class Tombstones {
   /// Call it when the instance is live again, or when its record is forgotten.
   void drop(Slot& slot);
   /// Call it when the timer of the slot has fired. Returns whether to forget the record. If some of the `peers` other
-  /// nodes may not know of the delete, returns false and sets the timer again.
+  /// nodes may not know of the delete, or it can be undone, returns false and sets the timer again.
   bool may_forget(Slot& slot, std::size_t peers);
+
+  /// Whether an operator can still undo its deregistration, and would have to: see values/replacement.hpp.
+  bool can_be_restored(const Entry& entry) const;
 
   /// Returns false if the record does not belong in the archive, or no longer does.
   bool archive(Slot& slot);
   /// The time since the removal, by the wall clock.
-  Monotonic age(const Slot& slot) const;
+  Monotonic age(const Slot& slot) const { return age(slot.entry->record); }
   /// Whether clients should not see the record at all, since it has no instance or is older than `retention`.
   bool is_only_for_archive(const Slot& slot, Monotonic retention) const;
   /// Null if the archive is within the limit. Anybody can remove unknown ids, so those have a limit of their own.
@@ -95,6 +98,7 @@ class Tombstones {
   struct ById {
     bool operator()(const Slot* a, const Slot* b) const { return a->entry->id < b->entry->id; }
   };
+  Monotonic age(const Record& record) const;
   using Place = std::pair<Monotonic, Key>;
   static Place place_of(const Slot& slot) { return {slot.ended_, slot.key()}; }
 

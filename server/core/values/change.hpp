@@ -26,6 +26,7 @@ enum class Circumstance : std::uint8_t {
   reserve_idle,
   doubted,    ///< Standing::doubt has changed, which matters to muster-sync and to readers that ask for a tag
   undoubted,  ///< that doubt has ended
+  split,      ///< with Cause::changed: Entry::allotment has changed
   // Readers do not see the following changes: see Node::report_unseen_changes().
   check_failing,  ///< its check gets no response, but its status stays
   check_passing,  ///< the end of that

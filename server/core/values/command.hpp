@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "proto/model/check.hpp"
+#include "server/core/encoding/facts.hpp"
 #include "server/core/encoding/override_texts.hpp"
 #include "server/core/values/view.hpp"
 
@@ -133,10 +134,18 @@ struct Cancel {
   bool ends_maintenance = false;       ///< that of a checked instance, also if only another node knows of it
 };
 
-/// Stores a request of encoding/stored_requests.hpp that, like a drain, succeeds without a disk.
-inline Cancel command_to_store(Key request, std::optional<VersionMs> as_of_ms = {}) {
-  return {.key = std::move(request), .even_if_unknown = true, .as_of_ms = as_of_ms, .succeeds_without_disk = true};
-}
+/// Lets the process of an instance with a lease return, after another caller has cancelled it. See replacement.hpp.
+struct UndoCancel {
+  Key key = {};
+};
+
+/// Writes or ends a fact. See encoding/facts.hpp.
+struct PutFact {
+  Key key = {};
+  std::optional<std::string> value = std::string();  ///< none ends the fact
+  std::optional<VersionMs> at_ms = {};               ///< by default, the time of its version
+  bool needs_disk = false;  ///< otherwise it succeeds with a warning if no disk takes it, as a drain does
+};
 
 /// Sets the status that the instance itself reports. Does not renew the lease, since any client may send this command.
 /// Only registrations and heartbeats renew it.
@@ -205,7 +214,7 @@ struct ReleasePreservation {
 };
 
 using Command = std::variant<Register, Renew, RenewMany, Cancel, SetStatus, SetOverride, ClearOverride, PatchMetadata,
-                             ReadInstance, ReleasePreservation, UndoMetadata>;
+                             ReadInstance, ReleasePreservation, UndoMetadata, UndoCancel, PutFact>;
 
 enum class Result : std::uint8_t {
   ok,
@@ -243,7 +252,7 @@ inline bool is_refusal(Result result) {
 }
 
 /// What has become of the process that took the id of an incarnation. See replacement.hpp.
-enum class Replacement : std::uint8_t { not_asked, registered, left, evicted, cancelled, unknown };
+enum class Replacement : std::uint8_t { not_asked, registered, left, evicted, cancelled, unknown, restored };
 
 struct Outcome {
   Result result = Result::ok;

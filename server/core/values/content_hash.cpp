@@ -74,7 +74,8 @@ ContentHash hash_of(const Entry& entry) {
   input.number(static_cast<std::uint64_t>(entry.visible));
   input.number(std::uint64_t{registration.lease.interval_s} << 32 | registration.lease.duration_s);
   input.text(*registration.payload);
-  put_metadata_overrides(input, entry.record.metadata_overrides.get());
+  put_metadata_overrides(input, entry.shown_patches());
+  if (entry.allotment) input.number(entry.allotment->is_drained ? 1 : 0);
   put_override(input, entry.record.override_.get());
   put_unreachable(input, entry.record);
   if (is_zone_restored(entry.record)) input.text("zone");  // earlier versions show another zone, and add nothing

@@ -126,6 +126,7 @@ struct Effects {
   std::vector<Change> changes;  ///< what happened to instances
   std::vector<PreservationChange> preservations;
   std::vector<NodeChange> nodes;
+  std::vector<Fact> facts;  ///< that were written or have arrived, but for requests
   /// Messages to linked peers. Each peer must get its messages in this order.
   std::vector<Outgoing> messages;
   std::vector<Probe> probes;                  ///< send a Probed event for each

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "server/core/values/copies.hpp"
 #include "server/core/values/gateway.hpp"
 
 namespace muster::core {
@@ -34,7 +35,20 @@ bool is_registered_as(const Record& record, Incarnation incarnation) {
   return record.registration && record.registration->incarnation == incarnation;
 }
 
+bool is_restored(const Record& record) {
+  return is_cancelled(record) && field::restored.in(record).version > record.tombstone->cancelled;
+}
+
 }  // namespace
+
+bool needs_restore(const Key& key, const Record& record) {
+  if (!record.registration || is_live(record) || !is_cancelled(record)) return false;
+  if (is_cancelled_by_gateway(record) || is_id_of_copy(key.id)) return false;
+  if (is_checked(record)) return true;
+  // The clients with other habits register again whenever a heartbeat fails.
+  return latest_barred(record) == fenced(record) && !is_restored(record) &&
+         model::unpacked(*record.registration->payload).node_choice == NodeChoice::avoids_isolated;
+}
 
 void set_end_without_bar(Record& record, const Record& before) {
   const Version version = record.tombstone->version();
@@ -51,6 +65,7 @@ Replacement replacement_of(const Record& record, Incarnation replaced) {
     return stands_in_for(record, replaced) ? Replacement::left : Replacement::registered;
   }
   if (!record.tombstone) return Replacement::unknown;
+  if (replaced == fenced(record) && is_restored(record)) return Replacement::restored;
   if (has_ended_for_good(record, replaced) || (is_cancelled(record) && latest_barred(record) == fenced(record)))
     return Replacement::cancelled;
   if (stands_in_for(record, replaced)) return Replacement::left;

@@ -54,6 +54,16 @@ struct Standing {
   bool operator==(const Standing&) const = default;
 };
 
+/// What the split of its service makes of an instance. See portions.hpp.
+struct Allotment {
+  std::uint32_t portion = 0;  ///< its place in Portions::all()
+  std::uint32_t share = 0;    ///< that of its portion, as a model::Share; 0 if the guard has taken it back
+  std::uint32_t own_weight = 0;
+  std::uint32_t weight = 0;
+  bool is_drained = false;         ///< it would be UP without the split
+  MetadataOverrides patches = {};  ///< those of the record, with the weight and the share
+};
+
 /// One instance at one moment.
 struct Entry {
   std::shared_ptr<const std::string> service;  ///< canonical name, shared by all its instances
@@ -67,9 +77,15 @@ struct Entry {
   Standing standing = {};
   /// Since when this node shows it as DOWN although the record says UP, by the wall clock; or 0. See liveness.hpp.
   std::uint32_t presumed_dead_s = 0;
+  std::shared_ptr<const Allotment> allotment = {};  ///< null unless it is live, and its service has a split
 
   bool presumed_dead() const { return presumed_dead_s != 0; }
   bool is_up_or_idle() const { return visible == Status::up || standing.is_idle; }
+  bool is_drained_by_split() const { return allotment && allotment->is_drained; }
+  /// What readers see in place of the registered metadata. May be null.
+  const MetadataOverrides* shown_patches() const {
+    return allotment ? &allotment->patches : record.metadata_overrides.get();
+  }
   Key key() const { return {*service, id}; }
 };
 using EntryPtr = std::shared_ptr<const Entry>;

@@ -41,7 +41,8 @@ void Forwarder::on_executed(const core::Caller& caller, const core::Command& com
       for (std::size_t at = 0; at < outcome.items.size(); ++at) on_heartbeat(each.keys[at], outcome.items[at]);
     } else if constexpr (std::is_same_v<Command, core::Register>) {
       on_registration(each.key, outcome.result);
-    } else if constexpr (!is_one_of<Command, core::ReadInstance, core::ReleasePreservation>) {
+    } else if constexpr (!is_one_of<Command, core::ReadInstance, core::ReleasePreservation, core::UndoCancel,
+                                    core::PutFact>) {
       if (!core::executed(outcome.result)) return;
       constexpr bool overrides = is_one_of<Command, core::SetOverride, core::ClearOverride>;
       tell_(each.key, {.registration = is_one_of<Command, core::SetStatus, core::PatchMetadata, core::UndoMetadata>,
@@ -136,8 +137,12 @@ void Forwarder::on_changes(const std::vector<core::Change>& changes) {
     const bool registered = change.cause == core::Cause::registered || change.cause == core::Cause::changed;
     if (registered && change.entry->record.registration && is_native(change.entry->record))
       pace(change.entry->key(), interval_);
-    // Each node decides about a reserve without a write, so the one that renews it at the servers tells them.
-    if (change.earlier && change.new_status && change.earlier->standing.is_idle != change.entry->standing.is_idle) {
+    // Each node decides about a reserve or a split without a write, so the one that renews it at the servers tells
+    // them.
+    const auto is_held_back = [](const core::Entry& entry) {
+      return entry.standing.is_idle || entry.is_drained_by_split();
+    };
+    if (change.earlier && change.new_status && is_held_back(*change.earlier) != is_held_back(*change.entry)) {
       const core::InstanceState state = registry_.core().instance(change.entry->key());
       if (state.entry && is_kept_here(state)) tell_(change.entry->key(), {.registration = true});
     }

@@ -30,7 +30,14 @@ void OutgoingBatch::add(Waiting waiting) {
 }
 
 void OutgoingBatch::add_live(const core::InstanceState& state, News news) {
-  muster::eureka::InstanceOut shown = writer_.describe(state);
+  // The weights of a split change without a write, and a node that copies from the server would take them for its own.
+  core::InstanceState own = state;
+  if (state.entry->allotment) {
+    auto entry = std::make_shared<core::Entry>(*state.entry);
+    entry->allotment.reset();
+    own.entry = std::move(entry);
+  }
+  muster::eureka::InstanceOut shown = writer_.describe(own);
   shown.dirty_ms = std::max(shown.dirty_ms, news.dirty_min_ms);
   shown.action = "ADDED";
   auto override_ = core::override_value(state.entry->record);

@@ -112,6 +112,12 @@ TEST_CASE("every route of the native API and the operations API has the role tha
             "read GET /v1/history",
             "read GET /v1/watchers",
             "read GET /v1/calls",
+            "read GET /v1/services/{service}/split",
+            "operate PUT /v1/services/{service}/split",
+            "operate DELETE /v1/services/{service}/split",
+            "read POST /v1/reports",
+            "read GET /v1/deregistrations",
+            "operate PUT /v1/services/{service}/instances/{id}/restore",
         });
   CHECK(lines_of(muster::api::ops::OperationsApi::endpoints()) == std::vector<std::string>{
                                                                       "read GET /",

@@ -1,4 +1,4 @@
-// Goal: alerts that depend on time begin and end when they should, and retirements spread between nodes and settle.
+// Goal: alerts that depend on time begin and end when they should, and retirements end them.
 // Method: the test makes up the facts, and sets the time.
 #include <catch2/catch.hpp>
 
@@ -11,6 +11,17 @@ namespace {
 
 using namespace std::chrono_literals;
 using peer::RetiredKind;
+
+struct RetiringNode {
+  static constexpr core::Now now{core::Monotonic{0}, 10'000};
+
+  void retire(RetiredKind kind, const std::string& name, core::WallMs at_ms) {
+    node.handle(core::Request{1, nullptr, Retirements::command_for(kind, name, at_ms)}, now);
+  }
+
+  core::Node node{{.origin = {1, 1}}, now, 1};
+  const Retirements retirements{node};
+};
 
 constexpr core::WallMs alerts_day_ms = 86'400'000;
 
@@ -110,7 +121,8 @@ TEST_CASE("what a peer remembers about empty services is added in order, and rep
 
 TEST_CASE("a missing node is remembered for a day, or until it is retired") {
   MissingNodes nodes;
-  Retirements retirements;
+  RetiringNode retiring;
+  const Retirements& retirements = retiring.retirements;
   nodes.update(linked_with({"b:1", "c:1"}, 1000), retirements, true);
   nodes.update(linked_with({"b:1", "d:1"}, 2000), retirements, true);
   CHECK(nodes.missing() == 0);
@@ -121,7 +133,7 @@ TEST_CASE("a missing node is remembered for a day, or until it is retired") {
     CHECK(nodes.missing() == 0);
   }
   SECTION("a retirement, which does not cover the next loss") {
-    retirements.add(RetiredKind::node, "d:1", 4000);
+    retiring.retire(RetiredKind::node, "d:1", 4000);
     nodes.update(linked_with({"b:1"}, 4000), retirements, true);
     CHECK(nodes.wanted() == 2);
     nodes.update(linked_with({"b:1", "d:1"}, 5000), retirements, true);
@@ -172,26 +184,18 @@ TEST_CASE("a node that was shut down alerts only until another has taken its pla
   CHECK_THAT(alerts_document(facts), Catch::Contains(R"("alerts":[])"));
 }
 
-TEST_CASE("retirements reach a node with another clock, and full lists settle") {
-  Retirements one, other;
-  const auto pass = [](const Retirements& from, core::WallMs from_ms, Retirements& to, core::WallMs to_ms) {
-    const auto notices = peer::decode_notices(peer::encode_notices({{}, from.list(from_ms)}));
-    REQUIRE(notices);
-    return to.merge(notices->retirements, to_ms);
-  };
-  one.add(RetiredKind::service, "old", 5000);
-  CHECK(pass(one, 6000, other, 106'000));
-  CHECK(other.covers(RetiredKind::service, "old", 105'000));
-  CHECK_FALSE(other.covers(RetiredKind::service, "old", 105'001));
-  CHECK_FALSE(other.has(RetiredKind::node));
-  CHECK_FALSE(pass(other, 107'000, one, 7000));
-  for (core::WallMs at = 0; at < core::WallMs{peer::retirements_max}; ++at)
-    other.add(RetiredKind::service, std::to_string(at), 108'000 + at);
-  CHECK_FALSE(pass(one, 10'000, other, 110'000));
-  CHECK(pass(other, 110'000, one, 10'000));
-  CHECK_FALSE(pass(one, 10'000, other, 110'000));
-  one.forget_old(alerts_day_ms + 10'000);
-  CHECK_FALSE(one.has(RetiredKind::service));
+TEST_CASE("a retirement covers what was seen before it, also if the clock of its writer was ahead") {
+  RetiringNode node;
+  node.retire(RetiredKind::service, "old", 5000);
+  CHECK(node.retirements.covers(RetiredKind::service, "old", 5000));
+  CHECK_FALSE(node.retirements.covers(RetiredKind::service, "old", 5001));
+  CHECK_FALSE(node.retirements.covers(RetiredKind::node, "old", 0));
+  CHECK_FALSE(node.retirements.has_nodes());
+  node.retire(RetiredKind::node, "c:1", alerts_day_ms);
+  CHECK(node.retirements.covers(RetiredKind::node, "c:1", RetiringNode::now.wall_ms));
+  CHECK_FALSE(node.retirements.covers(RetiredKind::node, "c:1", RetiringNode::now.wall_ms + 1));
+  CHECK(node.retirements.list(12'000) == std::vector<peer::Retirement>{{RetiredKind::node, "c:1", alerts_day_ms, 2000},
+                                                                       {RetiredKind::service, "old", 5000, 7000}});
 }
 
 TEST_CASE("notices that are cut short are not decoded") {
