@@ -11,6 +11,7 @@ from typing import NamedTuple
 
 import cluster
 import musterd
+import releases
 import wrong_clock
 from consul_calls import Consul, consul_port
 from muster_command import SECONDS, closed_url, path, register
@@ -162,6 +163,16 @@ def of_lasting_problems():
         yield Scene(node, ["MusterInstanceFlapping", "o6 is flapping", "3.2.0; crashing since"])
 
 
+def of_a_bad_release():
+    with musterd.Daemon() as node:
+        releases.start(node, "o1", "1.0")
+        releases.start(node, "o2", "2.0")
+        node.put(releases.SPLIT, {"shares": {"2.0": 5}})
+        releases.fail_until([node], "failing")
+        releases.report(node, "shop", ejected=["o2"])
+        yield Scene(node, ["MusterVersionFails", "2.0 has failed", "MusterInstanceAvoided", "its caller avoids it"])
+
+
 def of_a_full_node():
     with musterd.Daemon(config="[http]\nconnections = 32\n[v1]\nwatchers = 0\n") as node:
         with contextlib.ExitStack() as stack:
@@ -268,4 +279,4 @@ def of_damaged_data():
 
 
 ALL = (of_one_node, of_services, of_failing_checks, of_lasting_problems, of_a_full_node, of_near_limits, of_a_cluster,
-       of_a_removed_node, of_damaged_data, of_a_request_for_keys, of_a_refused_registration)
+       of_a_removed_node, of_damaged_data, of_a_request_for_keys, of_a_refused_registration, of_a_bad_release)

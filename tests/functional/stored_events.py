@@ -16,7 +16,7 @@ CAUSES = ["registered", "changed", "drained", "undrained", "cancelled", "expired
           "preservation_released", "conflict", "unreachable", "reachable_again", "preservation_began",
           "preservation_ended", "check_failing", "check_passing", "node_joined", "node_left", "node_unreachable",
           "node_relayed", "node_back", "node_started", "outage_began", "outage_ended", "failover_began",
-          "failover_ended", "unknown"]
+          "failover_ended", "split_set", "split_ended", "version_taken_back", "unknown"]
 FINDINGS = ["none", "crashed", "check_refused", "no_response", "cause_unknown", "restarted", "restored", "starting",
             "deregistered", "drained", "reported_down", "preserved", "evicted", "failed", "too_few", "no_own",
             "reserve_lost", "retired", "forgotten"]

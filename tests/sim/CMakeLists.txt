@@ -89,7 +89,10 @@ muster_test_program(sim_tests
     cluster/owned_drains_test.cpp
     parts_merge_test.cpp
   BATCH
+    cluster/facts_test.cpp
     cluster/reserves_test.cpp
+    cluster/restore_test.cpp
+    cluster/splits_test.cpp
     cluster/start_test.cpp
   BATCH
     cluster/open_ports_test.cpp

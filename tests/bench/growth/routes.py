@@ -55,7 +55,8 @@ READS = [
         instances?meta.number=$n instances?address=127.1.0.0/30 instances?service=stray summary whoami
         hosts?limit=20 self-preservation overrides
         overrides?host=$ip node peers diff alerts snapshot events?limit=20 events?id=n$n&limit=1
-        watchers?service=beats calls calls?service=beats history?service=$service"""),
+        watchers?service=beats calls calls?service=beats history?service=$service
+        deregistrations?service=$service"""),
     "main 4 GET /v1/services/stray$n", *each("stream 2 GET /v1/watch", "?service=$service ?vip=e$n ?"),
     *each("main 2 GET /eureka/", """apps apps/delta apps/$service apps/$service/e$n instances/e$n vips/$service
         svips/e7 status"""),
@@ -95,6 +96,10 @@ WRITES = [
     together(f"main 2 PUT {NATIVE}/drain", f"main 2 PUT {NATIVE}/enable", f"main 2 DELETE {NATIVE}/drain"),
     together("main 2 PUT /v1/hosts/drain?address=127.2.0.4", "main 2 DELETE /v1/hosts/drain?address=127.2.0.4"),
     together(f'main 2 PATCH {NATIVE}/metadata {{"a":"1"}}', f"main 2 DELETE {NATIVE}/metadata"),
+    together('main 2 PUT /v1/services/$service/split {"shares":{"2.0":5}}', "main 2 GET /v1/services/$service/split",
+             "main 2 DELETE /v1/services/$service/split"),
+    'main 2 POST /v1/reports {"caller":"c","services":[{"service":"$service","ejected":["n$n"]}]}',
+    f"main 2 PUT {NATIVE}/restore",
     "main 4 DELETE /v1/self-preservation/all", "main 4 DELETE /v1/self-preservation/service/$service",
     "main 4 PUT /v1/retired/services/$service", "main 4 PUT /v1/retired/nodes/unknown", "main 2 DELETE /v1/data-wait",
     f"main 2 PUT {EUREKA}", f"main 2 PUT {EUREKA}/metadata?a=1", together(f"main 2 DELETE {EUREKA}", REGISTER_EUREKA),

@@ -175,5 +175,16 @@ RETIREMENTS = (
     Write("retire-node", (), lambda node, _: node.put(f"/v1/retired/nodes/{ADDRESS}:{PORT}"),
           has_series("\nmuster_peer_retired{"), True),
 )
+
+
+def split(method, body=None):
+    return lambda node, name: node.request(method, f"/v1/services/{name}/split", body=body)
+
+
+TAKE_OUT = split("PUT", {"shares": {"2.0": 100}, "force": True})
+SPLITS = (
+    Write("split", (CHECKED,), TAKE_OUT, has_series('muster_versions_failing{service="{0}"'), True),
+    Write("split-end", (CHECKED, TAKE_OUT), split("DELETE"), has_series('muster_versions_failing{service="{0}"'), False),
+)
 OF_INSTANCES = (*REGISTRATIONS, *DEREGISTRATIONS, REMOVE_CHECK, *OVERRIDES)
-ALL = (*OF_INSTANCES, *RETIREMENTS)
+ALL = (*OF_INSTANCES, *RETIREMENTS, *SPLITS)

@@ -171,6 +171,10 @@ WRITES: dict[str, Writes] = {
     "POST /v1/renew": lambda at: [at.request({"instances": [{"service": at.new, "id": at.new}]})],
     "PUT /v1/retired/services/{service}": lambda at: [
         *come_drain_and_go(at._replace(method="DELETE", path=ONE)), at.request(service=at.new)],
+    "PUT /v1/services/{service}/split": lambda at: [
+        at.request({"shares": {at.new[:60]: 5}, "force": True}, service=at.new)],
+    "POST /v1/reports": lambda at: [
+        at.request({"caller": at.new[:120], "services": [{"service": "web", "ejected": ["i0", at.new]}]})],
     "POST /eureka/apps/{app}": lambda at: [at.request(eureka_instance(at), app=at.new)],
     f"DELETE {IN_EUREKA}": come_drain_and_go,
     f"PUT {IN_EUREKA}/status": lambda at: [at.request(query={"value": status_of(at)})],
@@ -222,6 +226,8 @@ WRITES_OF_UNKNOWN: dict[str, Writes] = dict.fromkeys((
     f"PUT {IN_EUREKA}",
     "PUT /eureka/asg/{group}/status",
     "PUT /v1/retired/nodes/{node}",
+    f"PUT {ONE}/restore",
+    "DELETE /v1/services/{service}/split",
     "DELETE /v1/data-wait",
     "DELETE /v1/self-preservation/{kind}",
     "DELETE /v1/self-preservation/{kind}/{name...}",

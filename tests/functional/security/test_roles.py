@@ -41,6 +41,8 @@ PLACEHOLDERS = {"id": "p1", "vip": "shared", "kind": "service", "version": "v1",
                 "file": "index.html"}
 IN_CONSUL = {"Name": "payroll", "ID": "p1", "Address": ADDRESS, "Check": {"CheckID": "p1", "TTL": "1h"}}
 BODIES = {
+    "/v1/services/{service}/split": {"shares": {"2.0": 5}},
+    "/v1/reports": {"caller": "c", "services": [{"service": "payroll", "ejected": ["p1"]}]},
     "/v1/renew": {"instances": [{"service": "payroll", "id": "p1"}]},
     "/eureka/apps/{app}": eureka.an_instance("PAYROLL", "e1", ipAddr="127.0.0.1", vipAddress="payroll",
                                              secureVipAddress="payroll"),

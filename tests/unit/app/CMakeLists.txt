@@ -19,6 +19,7 @@ muster_test_program(app_test TEST app_test LABELS unit threads slow
     registry/refused_registrations_test.cpp
     registry/registry_loop_test.cpp
     registry/saved_state_test.cpp
+    releases/version_judge_test.cpp
     settings/peers_file_test.cpp
     settings/secret_file_test.cpp
     settings/settings_map_test.cpp
