@@ -184,6 +184,23 @@ groups:
           description: "`muster why {{ $labels.service }}` names it and its version. If a deployment has brought this, roll it back."
           runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#why-is-an-instance-flapping'
 
+      # The nodes have watched the version for half a minute already.
+      - alert: MusterVersionFails
+        expr: max by (job, namespace, service) (muster_versions_failing) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A version of {{ $labels.service }} fails more often than the others."
+          description: "`muster split {{ $labels.service }}` has the counts. Give that version a share of 0, and stop or replace its instances."
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#what-if-a-release-is-bad'
+
+      - alert: MusterInstanceAvoided
+        expr: max by (job, namespace, service) (muster_instances_avoided) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Callers avoid an instance of {{ $labels.service }} that is UP."
+          description: "Its calls fail, or its callers cannot reach it. See `muster why {{ $labels.service }}`, and read its log."
+          runbook_url: '{{ with printf "muster:runbook:info{job=%q,namespace=%q}" $labels.job $labels.namespace | query }}{{ first . | label "url" }}{{ end }}#what-if-a-release-is-bad'
+
       - alert: MusterDrainForgotten
         expr: max by (job, namespace, host) (muster_endless_drain_age_seconds) > 3600
         labels: {severity: warning}
