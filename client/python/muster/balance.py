@@ -18,6 +18,7 @@ from .load import LONG_AGO, Load, log_length
 from .outcomes import CALLER_ERROR, CANCELLED, FAILURES, NETWORK_ERROR, NOT_SENT, REJECTED, SERVER_ERROR, SUCCESS, TIMEOUT, check_outcome
 from .policies import Pool, RoundRobin
 from .settings import Settings
+from .split import STEP, Split, share_of
 
 ATTEMPTS_MAX = 3  # for one request, without those that were not sent
 ALL_ATTEMPTS_MAX = 10
@@ -40,6 +41,7 @@ class Balancer:
         self._groups: Dict[Wanted, Group] = {(): Group((), settings, rng)}  # by the metadata that the program wants
         self._loads: Dict[str, Load] = {}
         self._round_robin = RoundRobin(rng)
+        self._position = rng.random()  # from 0 to 1; selects the part for a split call
         self._budget = BUDGET
         self._has_warned = False  # about a weight
         self._has_failed = False  # whether a call has failed since the last first attempt of `automatic`
@@ -126,7 +128,7 @@ class Balancer:
             for one in listing.endpoints:
                 load = before.get(one.id)
                 load = self._loads[one.id] = load if load is not None and load.describes(one) else Load(one, joined)
-                load.endpoint = one
+                load.endpoint, load.share = one, share_of(one.metadata)
                 self._check_weight(listing.service, one)
             for group in self._groups.values():
                 group.update(list(self._loads.values()), now)
@@ -155,11 +157,15 @@ class Balancer:
         if not pool.usable:
             raise NoEndpoint(f"cannot pick an endpoint of {self._listing.service}: {group.why_none(self._listing, secure)}")
         if tried:
-            pool = Pool([one for name, one in pool.by_id.items() if name not in tried], self._rng)
-        if not pool.usable:
-            raise NoEndpoint(f"all endpoints of {self._listing.service} have been tried")
+            pool = pool.without(tried)
+            if not pool.usable:
+                raise NoEndpoint(f"all endpoints of {self._listing.service} have been tried")
+        part = None
+        if split := group.splits[secure]:
+            part = self._pick_part(split, pool, choice, bool(tried))
+            pool = group.pool(secure, now, part).without(tried) if tried else group.pool(secure, now, part)
         if policy == "consistent_hash":
-            return pool.by_id[group.owner(str(key), secure, pool.by_id)]
+            return pool.by_id[group.owner(str(key), secure, part, pool.by_id)]
         if policy == "round_robin":
             return self._round_robin.pick(pool.usable)
         if policy == "random":
@@ -172,13 +178,21 @@ class Balancer:
         if tried or self._skips_turn(evidence):  # a retry takes no turn: else all first attempts could go to one endpoint
             return pool.unless_harmful(pool.by_weight(), evidence)
         zone = self._settings.zone
-        if zone and self._uses_zone(group.pool(secure, now, zone), pool):
-            own = group.automatic(secure, evidence, zone)
+        if zone and self._uses_zone(group.pool(secure, now, part, zone), pool):
+            own = group.automatic(secure, evidence, part, zone)
             better = pool.first_or_better(own, evidence)
             if better.load is own.load or would_overload(own, better):
                 return own
             return better if self._rng.random() < evidence.leaving_share(own, better) else own
-        return group.automatic(secure, evidence)
+        return group.automatic(secure, evidence, part)
+
+    def _pick_part(self, split: Split, pool: Pool, choice: Choice, is_retry: bool) -> str:
+        if choice.policy == "consistent_hash":
+            return split.owner(str(choice.key), pool.parts)
+        if is_retry:
+            return split.part_at(self._rng.random(), pool.parts)
+        self._position = (self._position + STEP) % 1
+        return split.part_at(self._position, pool.parts)
 
     def _skips_turn(self, evidence: Evidence) -> bool:
         """A program that repeats failed calls itself could otherwise stay in step with the turns."""

@@ -53,7 +53,7 @@ class Ejections:
         if one.failures < self._settings.eject_after:
             return False
         if self._fails_alone(one, now):
-            self._eject(one, now)
+            self._eject(one, now, bool(load.share and load.share.is_guarded))
         self._spare(now)
         return True
 
@@ -71,10 +71,13 @@ class Ejections:
     def _is_failing(self, load: Load, in_a_row: int, now: float) -> bool:
         return self._known.get(load, _NONE).failures >= in_a_row and load.ended_at > now - self._settings.eject_ms
 
-    def _eject(self, one: _Failures, now: float) -> None:
-        length = doubled(self._settings.eject_ms, one.ejections, self._settings.eject_max_ms)
-        one.failures, one.ejections, one.spared = self._settings.eject_after - 1, one.ejections + 1, False
-        one.until = now + length * self._rng.uniform(0.8, 1.2)
+    def _eject(self, one: _Failures, now: float, is_guarded: bool) -> None:
+        if is_guarded:  # the nodes need a steady flow of failures to judge its version
+            length, one.failures, one.ejections = self._settings.eject_ms, 0, 0
+        else:
+            length = doubled(self._settings.eject_ms, one.ejections, self._settings.eject_max_ms)
+            one.failures, one.ejections = self._settings.eject_after - 1, one.ejections + 1
+        one.until, one.spared = now + length * self._rng.uniform(0.8, 1.2), False
 
     def _spare(self, now: float) -> None:
         """If all candidates for the same calls fail, probably the whole service is overloaded. Then uses them again, and

@@ -11,9 +11,11 @@ from .listing import Listing
 from .load import Load, ServiceLoad
 from .policies import Pool, Turns
 from .settings import Settings
+from .split import Split, split_of
 
 WARM_UP_STEPS = 10
-Kind = Tuple[bool, Optional[str]]  # of a call: whether it is secure, and the zone that it is limited to
+Part = Optional[str]  # of a split; None stands for all endpoints
+Kind = Tuple[bool, Part, Optional[str]]  # of a call: whether it is secure, and the part and the zone that it is limited to
 
 
 class Group:
@@ -23,7 +25,8 @@ class Group:
         self._metadata, self._settings, self._rng = metadata, settings, rng
         self._members: List[Load] = []
         self.candidates: Dict[bool, List[Load]] = {False: [], True: []}  # by `secure`
-        self._owners: Dict[bool, Owners] = {}  # only if consistent_hash is used
+        self.splits: Dict[bool, Optional[Split]] = {False: None, True: None}
+        self._owners: Dict[Tuple[bool, Part], Owners] = {}  # only if consistent_hash is used
         self._pools: Dict[Kind, Pool] = {}
         self._pools_until = float("inf")       # when an ejection ends, or a weight grows
         self._turns: Dict[Kind, Turns] = {}
@@ -35,9 +38,12 @@ class Group:
         for secure in (False, True):
             serving = [one for one in self._members if one.endpoint.callable(secure)]
             self.candidates[secure] = [one for one in serving if one.endpoint.weight] or serving
-        self._owners = {secure: one for secure, one in self._owners.items() if one.instances == _weights(self.candidates[secure])}
+            self.splits[secure] = split_of((one.share for one in self.candidates[secure]), self.splits[secure])
+        self._owners = {kind: one for kind, one in self._owners.items() if one.instances == self._weights(*kind)}
         self.ejections.update(self._members, list(self.candidates.values()), now)
         self._pools.clear()
+        parts = {None, *(one.share.part for one in self._members if one.share)}
+        self._turns = {kind: turns for kind, turns in self._turns.items() if kind[1] in parts}
         for turns in self._turns.values():
             turns.keep(set(self._members))
 
@@ -45,16 +51,17 @@ class Group:
         if self.ejections.record(load, success, now):
             self._pools.clear()
 
-    def pool(self, secure: bool, now: float, zone: Optional[str] = None) -> Pool:
+    def pool(self, secure: bool, now: float, part: Part = None, zone: Optional[str] = None) -> Pool:
         """The candidates without the ejected ones. If all are ejected, all are used."""
         if now >= self._pools_until:
             self._pools, self._pools_until = {}, float("inf")
-        if (secure, zone) not in self._pools:
+        kind = secure, part, zone
+        if kind not in self._pools:
             candidates, ejected = self.candidates[secure], self.ejections.ejected(now)
             self._pools_until = min([self._pools_until, *ejected.values()])
-            usable = [one for one in candidates if one not in ejected] or candidates
-            self._pools[secure, zone] = Pool([self._weighted(one, now) for one in usable if zone in (None, one.endpoint.zone)], self._rng)
-        return self._pools[secure, zone]
+            usable = _in_part([one for one in candidates if one not in ejected] or candidates, part)
+            self._pools[kind] = Pool([self._weighted(one, now) for one in usable if zone in (None, one.endpoint.zone)], self._rng)
+        return self._pools[kind]
 
     def _weighted(self, load: Load, now: float) -> Weighted:
         weight, step_ms = max(load.endpoint.weight, 1), self._settings.warm_up_ms / WARM_UP_STEPS
@@ -64,18 +71,23 @@ class Group:
         self._pools_until = min(self._pools_until, load.joined + steps * step_ms)
         return Weighted(load, weight * steps / WARM_UP_STEPS)
 
-    def automatic(self, secure: bool, evidence: Evidence, zone: Optional[str] = None) -> Weighted:
+    def automatic(self, secure: bool, evidence: Evidence, part: Part, zone: Optional[str] = None) -> Weighted:
         """Chooses from a pool that is not empty."""
-        if (secure, zone) not in self._turns:
-            self._turns[secure, zone] = Turns(self._rng)
-        pool = self.pool(secure, evidence.now, zone)
-        return pool.unless_harmful(self._turns[secure, zone].next(pool), evidence)
+        kind = secure, part, zone
+        if kind not in self._turns:
+            self._turns[kind] = Turns(self._rng)
+        pool = self.pool(secure, evidence.now, part, zone)
+        return pool.unless_harmful(self._turns[kind].next(pool), evidence)
 
-    def owner(self, key: str, secure: bool, usable: Container[str]) -> str:
+    def owner(self, key: str, secure: bool, part: Part, usable: Container[str]) -> str:
         """The id of the usable endpoint that gets this key."""
-        if secure not in self._owners:
-            self._owners[secure] = Owners(_weights(self.candidates[secure]))
-        return self._owners[secure].of(key, usable)
+        kind = secure, part
+        if kind not in self._owners:
+            self._owners[kind] = Owners(self._weights(secure, part))
+        return self._owners[kind].of(key, usable)
+
+    def _weights(self, secure: bool, part: Part) -> List[Tuple[str, int]]:
+        return [(one.endpoint.id, max(one.endpoint.weight, 1)) for one in _in_part(self.candidates[secure], part)]
 
     def why_none(self, listing: Listing, secure: bool) -> str:
         members = [one.endpoint for one in self._members]
@@ -88,5 +100,5 @@ class Group:
         return f"none of its UP instances has an address and a {'secure_port' if secure else 'port'}; register them with both"
 
 
-def _weights(loads: Sequence[Load]) -> List[Tuple[str, int]]:
-    return [(one.endpoint.id, max(one.endpoint.weight, 1)) for one in loads]
+def _in_part(loads: List[Load], part: Part) -> List[Load]:
+    return loads if part is None else [one for one in loads if one.share and one.share.part == part]

@@ -4,6 +4,7 @@ from typing import Optional
 
 from .listing import Endpoint
 from .outcomes import FAILURES, NETWORK_ERROR, NOT_SENT, REJECTED, SERVER_ERROR, SUCCESS, TIMEOUT
+from .split import Share
 
 POINTS_OF = {SUCCESS: 1, REJECTED: 1, TIMEOUT: -5, SERVER_ERROR: -5, NETWORK_ERROR: -10, NOT_SENT: -10}  # what each outcome adds
 POINTS, POINTS_MAX = 100, 200
@@ -57,6 +58,7 @@ class Load:
 
     def __init__(self, endpoint: Endpoint, joined: float):
         self.endpoint = endpoint
+        self.share: Optional[Share] = None  # while the service has a split
         self.joined = joined  # when its warm-up began
         self.in_flight, self.points = 0, POINTS
         self.waiting = 0      # for a response; the other calls in flight are streams

@@ -1,8 +1,9 @@
 """Ways to choose one of the usable endpoints. They come sorted by id. Nothing here is thread-safe."""
+import functools
 import itertools
 import math
 import random
-from typing import Container, Dict, Optional, Sequence
+from typing import Container, Dict, Optional, Sequence, Set
 
 from .evidence import Evidence, Weighted, is_busier, may_move
 from .load import Load
@@ -25,6 +26,14 @@ class Pool:
     @property
     def mean_weight(self) -> float:
         return self._sums[-1] / len(self.usable)
+
+    @functools.cached_property
+    def parts(self) -> Set[str]:
+        """Those parts of a split that have an endpoint here."""
+        return {one.load.share.part for one in self.usable if one.load.share}
+
+    def without(self, tried: Container[str]) -> "Pool":
+        return Pool([one for name, one in self.by_id.items() if name not in tried], self._rng)
 
     def by_weight(self) -> Weighted:
         """Chooses at random. An endpoint with twice the weight is twice as likely."""

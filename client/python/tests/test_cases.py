@@ -23,6 +23,7 @@ from muster.hashing import Owners, distance, slot_of
 from muster.listing import Listing, endpoint_of, endpoints_of
 from muster.nodes import Nodes
 from muster.settings import Settings, instance_key, node_url, service_key
+from muster.split import share_of
 from muster.transport import Response
 from muster.view import View
 from muster.watched import Pause, WatchedLists, alive_ms
@@ -191,6 +192,14 @@ class SharedCases(unittest.TestCase):
         for call in in_flight:
             end(call)
         return got
+
+    def check_splits(self, case):
+        """`like` names the file whose steps a case has. Without it, the case is a value of `muster-share`, and what it means."""
+        if "like" in case:
+            getattr(self, "check_" + case["like"])(case)
+            return
+        share = share_of(case["metadata"])
+        self.assertEqual(share and {"hundredths": share.hundredths, "group": share.part, "guarded": share.is_guarded}, case["share"])
 
     def check_automatic(self, case):
         balancer = Balancer(Settings(nodes=NODES, eject_after=1000), self.clock, self.rng)
