@@ -110,10 +110,10 @@ class Client:
                 raise SettingError(f"{instance} of {service} is already registered by this client; cancel it first, or "
                                    "set its status")
             if before is None and len(self._registrations) >= REGISTRATIONS_MAX:
-                self._registrations = {k: one for k, one in self._registrations.items() if one.state not in FINAL or one._waits}
+                self._forget_ended()
                 if len(self._registrations) >= REGISTRATIONS_MAX:
                     raise LimitReached(f"a client keeps at most {REGISTRATIONS_MAX} registrations; use a second client")
-            if before is not None and before.state == "replaced":
+            if before is not None and before._waits:
                 before.leave(0)
             self._last_incarnation = max(self.clock.wall(), self._last_incarnation + 1, 1)
             made = Registration(self.settings, self._caller, self.clock, self._rng, *key, given, status, self._last_incarnation)
@@ -140,6 +140,14 @@ class Client:
             else:
                 made.share_with_keeper()
         return made
+
+    def _forget_ended(self) -> None:
+        """Makes room. A replaced registration goes on waiting, but a cancelled one can then no longer be restored."""
+        for key, one in list(self._registrations.items()):
+            if one.state in FINAL and not (one._waits and one.state == "replaced"):
+                del self._registrations[key]
+                if one._waits:
+                    one.leave(0)
 
     def registration(self, service: str, instance: str) -> Registration:
         self._adopt()

@@ -1,4 +1,5 @@
 """Registers one instance, renews its lease, and cancels it at the end. A thread of its own sends all requests."""
+import contextlib
 import dataclasses
 import logging
 import os
@@ -22,6 +23,7 @@ FORGOTTEN = ("unknown-instance", "cancelled")
 GONE = (*FORGOTTEN, "stale-incarnation")
 MAY_RETURN = ("registered", "left", "evicted")  # what has become of a replacement
 LEASE_MS = 90_000  # the default of the nodes
+RESTORE_MS = 3_600_000  # for how long an operator can undo a cancel
 SLACK_S = 0.2  # how much longer `cancel` waits, so that the thread can report that it has given up
 LEFT = "LEFT"  # shared in place of a status, to tell uWSGI's workers and the keeper that the parent has deregistered
 # What the keeper must know to go on with heartbeats, like a worker that has inherited the registration.
@@ -63,7 +65,8 @@ class Registration:
         self._has_joined = False     # whether it began with the incarnation of other workers
         self._yields = False         # whether other workers serve while this one starts, so that it only renews
         self._left_to_others = False  # whether this worker has left, and the others keep the registration
-        self._waits = False          # whether it is replaced, and may return
+        self._waits = False          # whether it is replaced, or someone else has cancelled it, and it may return
+        self._restorable_until = 0.0
         self._free_since = NEVER     # since when the nodes have said that nobody has the id
         self._ports = ports_in(fields)
         self._open_at: Optional[Tuple[str, int]] = None  # the port whose being open let it return
@@ -130,8 +133,8 @@ class Registration:
         return self._wanted
 
     def set_status(self, status: str) -> None:
-        """Sets the status of the instance. Returns at once; the client sends the status until a node accepts it. Has no
-        effect if `state` is final."""
+        """Sets the status of the instance. Returns at once; the client sends the status until a node accepts it. While the
+        state is `replaced` or `cancelled`, it only keeps the status for a return."""
         wanted = checked(status)
         if self._pid != os.getpid():
             LOG.warning("muster: %s was registered before the fork, so only the parent can set its status", self.instance)
@@ -285,6 +288,8 @@ class Registration:
                     return None
                 self._left_to_others = False
             leaves = self._cancel_at != NEVER and (now >= self._cancel_at or not self._accepted)
+        if self._waits and self._state == "cancelled":
+            return self._ask_if_restored()
         try:
             if leaves:
                 return self._delete()
@@ -302,7 +307,7 @@ class Registration:
         except Refused as error:
             return self._after_refusal(error)
         if self._waits:
-            return self._interval_ms * self._rng.uniform(0.7, 1)
+            return self._next_interval()
         self._follow_parent()
         if self._state != "registered" or self._wanted != self.acknowledged:
             return 0
@@ -315,8 +320,31 @@ class Registration:
             self._begin_to_wait("a later process has registered the same id")
             return 0
         state = "replaced" if self._waits else {409: "replaced", 410: "cancelled"}.get(error.status, "refused")
-        self._finish("cancelled" if error.replacement == "cancelled" else state, error)
-        return None
+        if error.replacement in ("cancelled", "restored"):
+            state = "cancelled"
+        self._restorable_until = self._clock.now() + RESTORE_MS
+        self._finish(state, error, waits=state == "cancelled" and self._accepted and self._cancel_at == NEVER)
+        if not self._waits:
+            return None
+        return 0 if error.replacement == "restored" else self._next_interval()
+
+    def _next_interval(self) -> float:
+        return self._interval_ms * self._rng.uniform(0.7, 1)
+
+    def _ask_if_restored(self) -> Optional[float]:
+        """Returns to the registry if an operator has undone the cancel. Its result is that of `step`."""
+        if self._clock.now() >= self._restorable_until:
+            self._finish("cancelled")
+            return None
+        if self._follow_workers():
+            return 0
+        with contextlib.suppress(Unavailable, Refused):
+            response = self._ask("PUT", "/renew" + self._fence(), kinds=GONE)
+            is_restored = response.status in (409, 410) and response.document.get("replacement") == "restored"
+            if is_restored and self._cancel_at == NEVER:
+                self._open_at, self._yields = None, False
+                self._register(response.document.get("next_incarnation", self.incarnation))
+        return self._next_interval() if self._waits else 0
 
     def _begin_to_wait(self, why: str) -> None:
         with self._changed:
@@ -380,10 +408,10 @@ class Registration:
             self._failures += 1
             return max(min(wait * self._rng.uniform(0.5, 1), self._due() - self._clock.now()), 0)
 
-    def _finish(self, state: str, error: Optional[MusterError] = None) -> None:
+    def _finish(self, state: str, error: Optional[MusterError] = None, waits: bool = False) -> None:
         with self._changed:
-            self._state, self._waits = state, False
-            if self._workers is not None:
+            self._state, self._waits = state, waits
+            if self._workers is not None and not waits:
                 self._workers.leave()
             if error is not None:
                 self.error = str(error)
@@ -409,6 +437,7 @@ class Registration:
         if response.status >= 300:
             return  # another process was quicker
         if returns_as is not None:
+            self.refusal = None
             LOG.warning("muster: %s of %s is registered again", self.instance, self.service)
         self._caller.count("registrations")
         with self._changed:
@@ -456,7 +485,7 @@ class Registration:
         """A node has accepted this status, and renewed the lease."""
         with self._changed:
             self._accepted, self._state, self.acknowledged = True, "registered", status
-            self._next_heartbeat = self._clock.now() + self._interval_ms * self._rng.uniform(0.7, 1)
+            self._next_heartbeat = self._clock.now() + self._next_interval()
             self._start_drain()
             self._changed.notify_all()
 

@@ -78,14 +78,17 @@ class RegistrationTest(unittest.TestCase):
             self.assertEqual([document["incarnation"] for _, _, document in self.script.asked if document], [7, 7])
             self.assertEqual(one.state, "registered")
 
-    def test_a_cancel_by_someone_else_is_final(self):
+    def test_a_cancel_by_someone_else_is_final_after_an_hour(self):
         one = self.make(lambda _m, _u, document: problem(410, "cancelled") if self.gone else ACCEPTED)
         self.gone = False
         self.clock.time += one.step()
         self.gone = True
         one.step()
-        self.assertIsNone(one.step())
+        one.step()
         self.assertEqual(one.state, "cancelled")
+        self.clock.time += 3_600_000
+        self.assertIsNone(one.step())
+        self.assertEqual((one.state, len(self.script.asked)), ("cancelled", 3))
 
     def test_the_node_chooses_the_incarnation_if_the_clock_was_set_back(self):
         one = self.make(lambda _m, _u, document: problem(409, "stale-incarnation") if document and "incarnation" in document else ACCEPTED)
