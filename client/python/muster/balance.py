@@ -17,6 +17,7 @@ from .listing import Endpoint, Listing, read_weight
 from .load import LONG_AGO, Load, log_length
 from .outcomes import CALLER_ERROR, CANCELLED, FAILURES, NETWORK_ERROR, NOT_SENT, REJECTED, SERVER_ERROR, SUCCESS, TIMEOUT, check_outcome
 from .policies import Pool, RoundRobin
+from .reports import Document, Reporter, Tally
 from .settings import Settings
 from .split import STEP, Split, share_of
 
@@ -33,15 +34,16 @@ LOG = logging.getLogger("muster")
 class Balancer:
     """Safe to use from any thread. Keeps nothing about endpoints that are no longer listed."""
 
-    def __init__(self, settings: Settings, clock: Clock, rng: random.Random):
-        self._settings, self._clock, self._rng = settings, clock, rng
+    def __init__(self, settings: Settings, clock: Clock, rng: random.Random, reporter: Optional[Reporter] = None):
+        self._settings, self._clock, self._rng, self._reporter = settings, clock, rng, reporter
         self._ended: queue.SimpleQueue = queue.SimpleQueue()  # of calls, and when they ended; counted before the next pick
         self._lock = threading.Lock()  # guards what follows
         self._listing = NO_LIST
         self._groups: Dict[Wanted, Group] = {(): Group((), settings, rng)}  # by the metadata that the program wants
         self._loads: Dict[str, Load] = {}
         self._round_robin = RoundRobin(rng)
-        self._position = rng.random()  # from 0 to 1; selects the part for a split call
+        self._position: Optional[float] = None  # from 0 to 1; selects the part for a split call
+        self._tally = Tally()
         self._budget = BUDGET
         self._has_warned = False  # about a weight
         self._has_failed = False  # whether a call has failed since the last first attempt of `automatic`
@@ -86,8 +88,14 @@ class Balancer:
                 self._measure(call, self._clock.now())
 
     def end(self, call: Call) -> None:
-        """Needs no lock, since Python may drop a call while this thread has the lock."""
+        """Does not wait for the lock, since Python may drop a call while this thread has the lock."""
         self._ended.put((call, self._clock.now()))
+        may_be_news = call.outcome in FAILURES or (call.load.share and call.outcome == SUCCESS)  # for the nodes
+        if may_be_news and self._lock.acquire(blocking=False):
+            try:
+                self._count_ended()
+            finally:
+                self._lock.release()
 
     def report(self, listing: Listing, endpoint_id: str, success: Union[bool, str]) -> None:
         """Records how a call ended that `call` did not begin."""
@@ -96,6 +104,7 @@ class Balancer:
         with self._lock:
             self._see(listing)
             if endpoint_id in self._loads:
+                self._count_for_split(self._loads[endpoint_id], outcome)
                 self._learn(self._loads[endpoint_id], outcome, 0, self._clock.now())
 
     def ejected(self, listing: Listing) -> List[str]:
@@ -103,6 +112,13 @@ class Balancer:
         with self._lock:
             self._see(listing)
             return sorted(one.endpoint.id for one in self._groups[()].ejections.ejected(self._clock.now()))
+
+    def take_report(self) -> Optional[Document]:
+        """What the nodes should learn about this service now, if anything."""
+        with self._lock:
+            self._count_ended()
+            avoided = [one.endpoint.id for one in self._groups[()].ejections.avoided(self._clock.now())]
+            return self._tally.take(self._listing.service, avoided, has_split=any(one.share for one in self._loads.values()))
 
     def follow(self, listing: Listing) -> None:
         """Takes each new list, since an endpoint can leave and come back between two calls."""
@@ -125,14 +141,18 @@ class Balancer:
             now = self._clock.now()
             joined = now if any(self._groups[()].candidates.values()) else LONG_AGO  # the first endpoints need no warm-up
             before, self._loads = self._loads, {}
+            rescaled = set()  # a split has changed their weights, so their credits of round robin are out of proportion
             for one in listing.endpoints:
                 load = before.get(one.id)
                 load = self._loads[one.id] = load if load is not None and load.describes(one) else Load(one, joined)
-                load.endpoint, load.share = one, share_of(one.metadata)
+                share = share_of(one.metadata)
+                if (share or load.share) and one.weight != load.endpoint.weight:
+                    rescaled.add(load)
+                load.endpoint, load.share = one, share
                 self._check_weight(listing.service, one)
             for group in self._groups.values():
                 group.update(list(self._loads.values()), now)
-            self._round_robin.keep(set(self._loads.values()))
+            self._round_robin.keep(set(self._loads.values()) - rescaled)
         self._listing = listing
 
     def _check_weight(self, service: str, endpoint: Endpoint) -> None:
@@ -191,7 +211,7 @@ class Balancer:
             return split.owner(str(choice.key), pool.parts)
         if is_retry:
             return split.part_at(self._rng.random(), pool.parts)
-        self._position = (self._position + STEP) % 1
+        self._position = ((self._rng.random() if self._position is None else self._position) + STEP) % 1
         return split.part_at(self._position, pool.parts)
 
     def _skips_turn(self, evidence: Evidence) -> bool:
@@ -220,9 +240,16 @@ class Balancer:
                     self._measure(call, now)
                 elif outcome == CANCELLED and self._is_overdue(call, now):
                     outcome = TIMEOUT
+            if call.load.share:
+                self._count_for_split(call.load, outcome)
             if self._loads.get(call.endpoint.id) is call.load:  # else the endpoint has left the list, or is another process
                 key = call.choice.key if call.choice.policy == "consistent_hash" else None
                 self._learn(call.load, outcome, call.status, now, key)
+
+    def _count_for_split(self, load: Load, outcome: str) -> None:
+        if load.share and self._reporter and outcome not in (CANCELLED, CALLER_ERROR):
+            self._tally.count(load.share.version, has_failed=outcome in FAILURES)
+            self._reporter.notify(self, is_urgent=False)
 
     def _measure(self, call: Call, now: float) -> None:
         call.load.unanswered, service = 0, self._group(call.choice.metadata).service
@@ -248,5 +275,6 @@ class Balancer:
         self._has_failed |= outcome in FAILURES
         before, load.bad_slot = load.bad_slot, slot_of(key) if key is not None and outcome == SERVER_ERROR else None
         if before is None or before != load.bad_slot:  # one key that keeps failing says nothing about the endpoint
-            for group in self._groups.values():
-                group.record(load, outcome not in FAILURES, now)
+            for metadata, group in self._groups.items():
+                if group.record(load, outcome not in FAILURES, now) and not metadata and self._reporter:
+                    self._reporter.notify(self, is_urgent=True)

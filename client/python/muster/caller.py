@@ -161,6 +161,19 @@ class Caller:
         self.on_response()
         return response
 
+    def post_hint(self, path: str, document: Any) -> Optional[int]:
+        """Makes one attempt, whose result says nothing about the node. Returns the status, or None without a response."""
+        node = self.nodes.peek()
+        if node is None:
+            return None
+        headers = {"Accept": "application/json", "Content-Type": "application/json", **self._token.headers()}
+        self.count("requests")
+        try:
+            return self._transport.request("POST", node + path, headers, json.dumps(document).encode(),
+                                           self._settings.connect_timeout_ms, self._settings.request_timeout_ms, None).status
+        except TransportError:
+            return None
+
     def open(self, node: str, path: str, headers: Mapping[str, str]) -> Opened:
         """Returns a response that arrives piece by piece. Raises TransportError if there is none. A node that refuses the
         request may still serve others, so this does not count as a failure."""

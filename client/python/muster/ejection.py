@@ -1,6 +1,6 @@
 """Ejection: an endpoint is not used for a while if its calls fail, and those to the others do not."""
 import random
-from typing import Dict, Sequence, Set
+from typing import Dict, List, Sequence, Set
 
 from .clock import doubled
 from .load import Load, left_after
@@ -39,6 +39,10 @@ class Ejections:
     def ejected(self, now: float) -> Dict[Load, float]:
         """The ejected endpoints, and when they return."""
         return {load: one.until for load, one in self._known.items() if one.until > now and not one.spared}
+
+    def avoided(self, now: float) -> List[Load]:
+        """For reports: the ejected endpoints, and those that have returned lately and have had no success since."""
+        return [load for load, one in self._known.items() if one.until > now - self._settings.eject_ms and one.until and not one.spared]
 
     def record(self, load: Load, success: bool, now: float) -> bool:
         """Returns whether the ejected endpoints may have changed."""

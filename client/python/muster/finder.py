@@ -14,6 +14,7 @@ from .clock import NEVER, Clock, doubled
 from .errors import LimitReached, MusterError
 from .listing import Listing
 from .poller import poll
+from .reports import Reporter
 from .settings import SERVICES_MAX, Settings, service_key
 from .threads import start_thread
 from .view import View
@@ -37,6 +38,7 @@ class Finder:
         self._changed = threading.Condition()  # guards the fields below
         self._views: Dict[str, View] = {}
         self.watcher = Watcher(settings, caller, clock, rng, self._views, self._changed, self._discover_now)
+        self._reporter = Reporter(caller.post_hint, clock)
         # When each service is polled next, or NEVER while a poll runs.
         self._due: Dict[str, float] = {}
         self._started, self._stopped = False, False
@@ -136,6 +138,8 @@ class Finder:
         """Takes the lists of the process that has forked this one. Takes no lock of `parent`, whose threads are gone."""
         with self._changed:
             self._stopped = parent._stopped
+            if self._stopped:
+                self._reporter.stop()
             for key, view in parent._views.items():
                 view.polled &= view.listing(self._clock.now()).state != "stale"
                 view.watched, view.tag, view.subscribers, view.began = False, "", 0, self._clock.now()
@@ -161,7 +165,7 @@ class Finder:
             return self._views[key]
 
     def _add(self, key: str, view: View) -> None:
-        view.balancer = Balancer(self._settings, self._clock, self._rng)
+        view.balancer = Balancer(self._settings, self._clock, self._rng, self._reporter)
         self._views[key] = view
         self._plan(key, view.began)
         if self._settings.watch and self._caller.can_open:
@@ -203,6 +207,7 @@ class Finder:
             self._stopped = True
             self._changed.notify_all()
         self.watcher.stop()
+        self._reporter.stop()
         if self._writer is not None:
             self._writer.join(self._settings.stop_timeout_ms / 1000)
 

@@ -47,9 +47,12 @@ class Group:
         for turns in self._turns.values():
             turns.keep(set(self._members))
 
-    def record(self, load: Load, success: bool, now: float) -> None:
-        if self.ejections.record(load, success, now):
-            self._pools.clear()
+    def record(self, load: Load, success: bool, now: float) -> bool:
+        """Returns whether this call has ejected its endpoint."""
+        if not self.ejections.record(load, success, now):
+            return False
+        self._pools.clear()
+        return load in self.ejections.ejected(now)
 
     def pool(self, secure: bool, now: float, part: Part = None, zone: Optional[str] = None) -> Pool:
         """The candidates without the ejected ones. If all are ejected, all are used."""
