@@ -162,7 +162,10 @@ export class Registration extends EventEmitter {
   /** In lower case. */
   readonly service: string;
   readonly instance: string;
-  /** `refused` and `cancelled` are final. After `replaced`, it registers again when the later process has gone. */
+  /**
+   * `refused` is final. After `replaced`, it registers again when the later process has gone. `cancelled` is final, unless
+   * someone else has cancelled the instance, and an operator restores it within an hour.
+   */
   get state(): RegistrationState;
   /** The status that was set last. */
   get status(): Status;
@@ -176,7 +179,7 @@ export class Registration extends EventEmitter {
   get renewals(): number;
   /** The last error. */
   get error(): MusterError | null;
-  /** Sets the status. The client sends it until a node accepts it. Has no effect if `state` is final. */
+  /** Sets the status. The client sends it until a node accepts it. While `replaced` or `cancelled`, it only keeps it for a return. */
   setStatus(status: Status): void;
   /** Sets the status UP: the instance is ready for calls. */
   up(): void;

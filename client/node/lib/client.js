@@ -10,7 +10,7 @@ import { ClosedError, LimitError, MusterError, RefusedError, SettingError, Unava
 import { fetchByName } from './fetch.js';
 import { Finder } from './finder.js';
 import { Nodes } from './nodes.js';
-import { begin, FINAL, Registration } from './registration.js';
+import { begin, FINAL, Registration, stopWaiting } from './registration.js';
 import { instanceKey, number, REGISTRATIONS_MAX, serviceKey, settle } from './settings.js';
 import { closeOnSigterm, forgetOnSigterm } from './sigterm.js';
 import { HttpTransport } from './transport.js';
@@ -166,7 +166,7 @@ export class Client extends EventEmitter {
     const workers = workersOf([[...this.#settings.nodes].sort(), key, document.address, document.port, document.secure_port], this.#parts.log);
     const made = new Registration(this.#parts, { ...names, status, fields: document, incarnation, workers });
     if (!before) this.#makeRoom();
-    if (before?.state === 'replaced') before.cancel({ drainMs: 0 });
+    if (before) stopWaiting(before);
     this.#lastIncarnation = incarnation;
     this.#registrations.set(key, made);
     if (this.#parts.caller.ownNames.add(names.service)) this.#finder.watchSoon();
@@ -178,7 +178,7 @@ export class Client extends EventEmitter {
   #makeRoom() {
     if (this.#registrations.size < REGISTRATIONS_MAX) return;
     for (const [key, one] of this.#registrations) {
-      if (one.state === 'replaced') one.cancel({ drainMs: 0 });
+      stopWaiting(one);
       if (FINAL.includes(one.state)) this.#registrations.delete(key);
     }
     if (this.#registrations.size >= REGISTRATIONS_MAX) {

@@ -6,7 +6,7 @@ import { backOff, Latch, Pause, uniform } from './clock.js';
 import { MusterError, RefusedError, UnavailableError } from './errors.js';
 import { number, statusOf } from './settings.js';
 
-/** States in which a registration no longer has its id. Only a replaced one may get it back. */
+/** States in which a registration no longer has its id. It may get it back unless it is refused, or has left. */
 export const FINAL = ['refused', 'replaced', 'cancelled'];
 const FORGOTTEN = ['unknown-instance', 'cancelled'];
 const GONE = ['unknown-instance', 'stale-incarnation', 'cancelled'];
@@ -14,12 +14,19 @@ const MAY_RETURN = ['registered', 'left', 'evicted']; // what has become of a re
 const INTERVAL_MS = 30_000; // used until a response sets the interval
 const LEASE_MS = 90_000; // the default of the nodes
 const SHORTEST_INTERVAL_MS = 1000;
+const RESTORE_MS = 3_600_000; // for how long an operator can undo a cancel
 
 /**
  * Starts the task of a registration. Resolves when its state is no longer `registering`, or after `readyTimeoutMs`.
  * @type {(registration: Registration, ready: Promise<void>) => Promise<void>}
  */
 export let begin;
+
+/**
+ * Ends the wait of a registration that has lost its id, and may return. Does nothing to others.
+ * @type {(registration: Registration) => void}
+ */
+export let stopWaiting;
 
 /**
  * One instance that this program registered. A single task sends all requests, one after another, so that the cancel is
@@ -51,7 +58,8 @@ export class Registration extends EventEmitter {
   #hasJoined = false; // whether it has taken the incarnation of other workers
   #yields = false; // whether other workers serve while this one starts, so that it only renews
   #isLeftToOthers = false; // whether this worker has left, and the others keep the registration
-  #waits = false; // whether it is replaced, and may return
+  #waits = false; // whether it is replaced, or someone else has cancelled it, and it may return
+  #restorableUntil = 0;
   #freeSince = Infinity; // since when the nodes have said that nobody has the id
   #ports;
   #openAt = null; // the port whose being open let it return
@@ -77,7 +85,7 @@ export class Registration extends EventEmitter {
     this.#pause = new Pause(parts.clock);
   }
 
-  /** `registering`, `registered`, `refused`, `replaced` or `cancelled`. `refused` and `cancelled` are final. */
+  /** `registering`, `registered`, `refused`, `replaced` or `cancelled`. */
   get state() {
     return this.#leaving === null ? this.#state : 'cancelled';
   }
@@ -116,7 +124,7 @@ export class Registration extends EventEmitter {
     return this.#error;
   }
 
-  /** Sets the status. The client sends it until a node accepts it. Has no effect if `state` is final. */
+  /** Sets the status. The client sends it until a node accepts it. While `replaced` or `cancelled`, it only keeps it for a return. */
   setStatus(status) {
     const wanted = statusOf(status);
     if (this.#leaving || this.#isOver) return;
@@ -171,6 +179,9 @@ export class Registration extends EventEmitter {
       registration.#run(ready);
       await registration.#settled.within(registration.#clock, registration.#settings.readyTimeoutMs);
     };
+    stopWaiting = (registration) => {
+      if (registration.#waits) registration.cancel({ drainMs: 0 });
+    };
   }
 
   async #run(ready) {
@@ -201,6 +212,7 @@ export class Registration extends EventEmitter {
       this.#finish('cancelled');
       return null;
     }
+    if (this.#waits && this.#state === 'cancelled') return this.#askIfRestored();
     try {
       if (this.#untilCancel() === 0) return await this.#delete();
       if (this.#waits) await this.#askForId();
@@ -212,7 +224,7 @@ export class Registration extends EventEmitter {
       if (!(error instanceof RefusedError)) throw error;
       return this.#afterRefusal(error);
     }
-    if (this.#waits) return this.#leaving ? 0 : this.#intervalMs * uniform(this.#parts.random, 0.7, 1);
+    if (this.#waits) return this.#leaving ? 0 : this.#nextInterval();
     if (this.#state !== 'registered' || this.#wanted !== this.#acknowledged) return 0;
     return Math.min(Math.max(this.#nextHeartbeat - this.#clock.now(), 0), this.#untilCancel());
   }
@@ -223,9 +235,36 @@ export class Registration extends EventEmitter {
       this.#beginToWait('a later process has registered the same id');
       return 0;
     }
-    const state = this.#waits ? 'replaced' : ({ 409: 'replaced', 410: 'cancelled' }[error.status] ?? 'refused');
-    this.#finish(error.replacement === 'cancelled' ? 'cancelled' : state, error);
-    return null;
+    let state = this.#waits ? 'replaced' : ({ 409: 'replaced', 410: 'cancelled' }[error.status] ?? 'refused');
+    if (['cancelled', 'restored'].includes(error.replacement)) state = 'cancelled';
+    this.#restorableUntil = this.#clock.now() + RESTORE_MS;
+    this.#finish(state, error, state === 'cancelled' && this.#wasAccepted && !this.#leaving);
+    if (!this.#waits) return null;
+    return error.replacement === 'restored' ? 0 : this.#nextInterval();
+  }
+
+  #nextInterval() {
+    return this.#intervalMs * uniform(this.#parts.random, 0.7, 1);
+  }
+
+  /** Returns to the registry if an operator has undone the cancel. Its result is that of `#step`. */
+  async #askIfRestored() {
+    if (this.#clock.now() >= this.#restorableUntil) {
+      this.#finish('cancelled');
+      return null;
+    }
+    if (this.#adopt(this.#incarnation)) return 0;
+    try {
+      const { status, document } = await this.#ask('PUT', `/renew${this.#fence()}`, undefined, { kinds: GONE });
+      if ([409, 410].includes(status) && document.replacement === 'restored' && !this.#leaving) {
+        this.#openAt = null;
+        this.#yields = false;
+        await this.#register(document.next_incarnation ?? this.#incarnation);
+      }
+    } catch (error) {
+      if (!(error instanceof RefusedError || error instanceof UnavailableError)) throw error;
+    }
+    return this.#waits && !this.#leaving ? this.#nextInterval() : 0;
   }
 
   #beginToWait(why) {
@@ -318,14 +357,15 @@ export class Registration extends EventEmitter {
     this.#setState(this.#yields ? 'registered' : 'registering');
   }
 
-  #finish(state, error = null) {
-    this.#workers?.leave();
+  #finish(state, error = null, waits = false) {
+    if (!waits) this.#workers?.leave();
     if (error) {
       this.#error = error;
       const tell = this.#wasAccepted ? this.#parts.log : this.#parts.warn; // else `register` rejects, or has warned
       tell(new MusterError(`${this.instance} of ${this.service} is ${state}: ${error.message}`));
     }
     this.#setState(state);
+    this.#waits = waits;
   }
 
   /**
@@ -405,7 +445,7 @@ export class Registration extends EventEmitter {
   /** A node has accepted this status, and renewed the lease. */
   #acknowledge(status) {
     this.#wasAccepted = true;
-    this.#nextHeartbeat = this.#clock.now() + this.#intervalMs * uniform(this.#parts.random, 0.7, 1);
+    this.#nextHeartbeat = this.#clock.now() + this.#nextInterval();
     this.#acknowledged = status;
     if (this.#leaving && status === this.#wanted) this.#drainFromNow();
   }

@@ -94,7 +94,10 @@ test('410 and 409 end a registration', async () => {
     assert.match(me.error.message, /as the test wants it/);
     const count = cluster.calls.length;
     await clock.advance(100_000);
-    assert.equal(cluster.asked('PUT').length, cluster.calls.slice(0, count).filter((call) => call.method === 'PUT').length);
+    const later = cluster.calls.slice(count).filter((call) => call.method === 'PUT');
+    // A cancelled one only asks whether an operator has restored it.
+    assert.deepEqual(later.map((call) => call.path.includes('/renew?')), Array(state === 'cancelled' ? 11 : 0).fill(true));
+    assert.equal(me.state, state);
   }
 });
 
