@@ -12,7 +12,9 @@ import { consistentHash } from './policies/consistent_hash.js';
 import { leastActive } from './policies/least_active.js';
 import { random } from './policies/random.js';
 import { roundRobin } from './policies/round_robin.js';
+import { Tally } from './reports.js';
 import { shown } from './settings.js';
+import { shareOf, STEP } from './split.js';
 
 const GROUPS_MAX = 32; // that are remembered; consistent_hash needs 4 MiB for each
 const WARM_UP_STEPS = 10;
@@ -36,6 +38,7 @@ class Target {
   history = new History();
   points = POINTS;
   badSlot = null; // of the key of the last measured call, if that was a server error under consistent_hash
+  share = null; // while the service has a split
   currentWeight; // less than `weight` during the warm-up
   #joinedAt;
   #stepMs;
@@ -83,8 +86,12 @@ export class Balancer {
   #credits = new WeakMap();
   #all; // the group of all endpoints
   #hasNewFailure = false; // since the last first attempt of `automatic`
+  #position = null; // from 0 to 1; selects the part for a split call
+  #tally = new Tally();
+  #reporter;
 
-  constructor(settings, clock, random) {
+  constructor(settings, clock, random, reporter = null) {
+    this.#reporter = reporter;
     this.#clock = clock;
     this.#random = random;
     this.#settings = settings;
@@ -103,7 +110,11 @@ export class Balancer {
     for (const endpoint of listing.endpoints) {
       const known = before.get(endpoint.id);
       const target = known?.isSameProcess(endpoint) ? known : new Target(endpoint, this.#clock.now(), warmUpMs);
+      const share = shareOf(endpoint.metadata);
+      // If a split has changed the weight, the credit of round robin is out of proportion.
+      if ((share || target.share) && endpoint.weight !== target.endpoint.weight) this.#credits.delete(target);
       target.endpoint = endpoint;
+      target.share = share;
       this.#targets.set(endpoint.id, target);
     }
     for (const group of this.#groups.values()) group.update([...this.#targets.values()]);
@@ -157,8 +168,22 @@ export class Balancer {
     const evidence = new Evidence(group.service, now);
     const skipsTurn = policy === 'automatic' && !tried.length && this.#skipsTurn(evidence);
     const given = { random: this.#random, evidence, key, credits: this.#credits, skipsTurn };
-    const choice = Object.assign(given, candidates.choice(group.ejections.all, tried, now)); // two spreads are slow
-    return { target: choice.pool.usable.length ? POLICIES[policy](choice) : null, group };
+    const ejected = group.ejections.all;
+    let choice = candidates.choice(ejected, tried, now);
+    if (!choice.pool.usable.length) return { target: null, group };
+    const split = secure ? group.secureSplit : group.plainSplit;
+    if (split.applies) {
+      const { avoided } = choice;
+      const part = policy === 'consistent_hash' ? split.owner(key, avoided) : split.partAt(this.#nextPosition(tried), avoided);
+      choice = part.choice(ejected, tried, now);
+    }
+    return { target: POLICIES[policy](Object.assign(given, choice)), group }; // two spreads are slow
+  }
+
+  #nextPosition(tried) {
+    if (tried.length) return this.#random();
+    this.#position = ((this.#position ?? this.#random()) + STEP) % 1;
+    return this.#position;
   }
 
   /** If every second call of a program fails, strict turns would give all of those to one of two endpoints. */
@@ -217,6 +242,10 @@ export class Balancer {
     const { history } = target;
     const isSuccess = outcome === 'success' || outcome === 'rejected';
     if (!isSuccess) this.#hasNewFailure = true;
+    if (target.share && this.#reporter) {
+      this.#tally.count(target.share.version, !isSuccess);
+      this.#reporter.notify(this, false);
+    }
     history.addResult(!isSuccess || status === 429, now);
     history.endedAt = now;
     history.hasRefused = outcome !== 'success' || status >= 400;
@@ -224,7 +253,16 @@ export class Balancer {
     const slot = outcome === 'server_error' && key !== null ? slotOf(key) : null;
     if (slot !== null && slot === target.badSlot) return; // one bad key must not eject its owners one after another
     target.badSlot = slot;
-    for (const { ejections } of this.#groups.values()) ejections.record(target, isSuccess, now);
+    for (const group of this.#groups.values()) {
+      if (group.ejections.record(target, isSuccess, now) && group === this.#all) this.#reporter?.notify(this, true);
+    }
+  }
+
+  /** What the nodes should learn about this service now, or null. */
+  takeReport() {
+    const avoided = this.#all.ejections.avoided(this.#clock.now()).map((one) => one.id);
+    const hasSplit = this.#targets.values().some((one) => one.share);
+    return this.#tally.take(this.#listing.service, avoided, hasSplit);
   }
 
   /** The ids of the ejected endpoints, sorted. */

@@ -177,6 +177,21 @@ export class Caller {
     return response;
   }
 
+  /** Makes one attempt, whose result says nothing about the node. Resolves to the status, or to null without a response. */
+  async postHint(path, document) {
+    const node = this.nodes.next();
+    if (node === null) return null;
+    const { connectTimeoutMs: connectMs, requestTimeoutMs: totalMs } = this.#settings;
+    this.counts.requests += 1;
+    try {
+      const headers = { Accept: 'application/json', 'Content-Type': 'application/json', ...this.#token.headers() };
+      const call = { method: 'POST', node, path, headers, body: JSON.stringify(document), connectMs, totalMs };
+      return (await this.#transport.request({ ...call, isInBackground: true, isOnce: true })).status;
+    } catch {
+      return null;
+    }
+  }
+
   /**
    * Resolves to a response that arrives piece by piece, or to null if there is none. A node that refuses the request may
    * still serve others, so this does not count as a failure.

@@ -41,20 +41,29 @@ export class Ejections {
     return this.#ejected;
   }
 
-  /** Records whether a call succeeded. Ignores calls to ejected targets, since they began before the ejection. */
+  /** For reports: the ejected targets, and those that have returned lately and have had no success since. */
+  avoided(now) {
+    return [...this.#known].filter(([, one]) => one.until > now - this.#settings.ejectMs && !one.isSpared).map(([target]) => target);
+  }
+
+  /**
+   * Records whether a call succeeded. Ignores calls to ejected targets, since they began before the ejection. Returns
+   * whether this call has ejected its target.
+   */
   record(target, isSuccess, now) {
-    if (this.#of(target).until > now || !this.#listed.has(target)) return;
+    if (this.#of(target).until > now || !this.#listed.has(target)) return false;
     if (isSuccess) {
       this.#known.delete(target);
-      return;
+      return false;
     }
     const one = { ...this.#of(target) };
     this.#known.set(target, one);
     one.failures += 1;
     if (one.failures === 1) one.failingSince = now;
-    if (one.failures < this.#settings.ejectAfter) return;
-    if (this.#isToBlame(one, now)) this.#eject(one, now);
+    if (one.failures < this.#settings.ejectAfter) return false;
+    if (this.#isToBlame(one, now)) this.#eject(one, now, target.share?.isGuarded);
     this.#spare(now);
+    return this.all.has(target);
   }
 
   #of(target) {
@@ -78,11 +87,12 @@ export class Ejections {
     return othersWork && (failed / (calls + 1)) ** failures <= CHANCE_MAX;
   }
 
-  #eject(one, now) {
+  /** The nodes need a steady flow of failures to judge a guarded version, so its ejections do not grow. */
+  #eject(one, now, isGuarded) {
     const { ejectAfter, ejectMs, ejectMaxMs } = this.#settings;
-    const length = Math.min(ejectMs * 2 ** one.ejections, ejectMaxMs);
-    one.failures = ejectAfter - 1;
-    one.ejections = Math.min(one.ejections + 1, DOUBLINGS_MAX);
+    const length = isGuarded ? ejectMs : Math.min(ejectMs * 2 ** one.ejections, ejectMaxMs);
+    one.failures = isGuarded ? 0 : ejectAfter - 1;
+    one.ejections = isGuarded ? 0 : Math.min(one.ejections + 1, DOUBLINGS_MAX);
     one.isSpared = false;
     one.until = now + length * uniform(this.#random, 0.8, 1.2);
     this.#validUntil = -Infinity;

@@ -6,6 +6,7 @@ import { ClosedError, LimitError, MusterError } from './errors.js';
 import { RetryBudget } from './fetch.js';
 import { weightOf } from './listing.js';
 import { poll } from './poller.js';
+import { Reporter } from './reports.js';
 import { SERVICES_MAX, serviceKey, shown } from './settings.js';
 import { Subscriptions } from './subscriptions.js';
 import { View } from './view.js';
@@ -23,12 +24,12 @@ class PolledService {
   #checked = null; // the endpoints whose weights were checked last
   #hasWarned = false;
 
-  constructor(service, { settings, clock, random, log }) {
+  constructor(service, { settings, clock, random, log }, reporter) {
     this.service = service;
     this.began = clock.now();
     this.askedAt = this.began;
     this.view = new View(service, settings);
-    this.balancer = new Balancer(settings, clock, random);
+    this.balancer = new Balancer(settings, clock, random, reporter);
     this.retries = new RetryBudget();
     this.pause = new Pause(clock);
     this.subscriptions = new Subscriptions(() => this.view.listing(clock.now()), log);
@@ -70,6 +71,7 @@ export class Finder {
   #nodesDirty = false;
   #nodesSchedule = new WriteSchedule();
   #watcher;
+  #reporter;
   #willWatch = false; // whether the watcher will open a stream for new services soon
   #isWatching = false;
 
@@ -79,6 +81,7 @@ export class Finder {
     this.#caller = parts.caller;
     const views = () => new Map([...this.#services].map(([key, { view }]) => [key, view]));
     this.#watcher = new Watcher(parts, views, () => this.#discoveryPause.wake());
+    this.#reporter = new Reporter((path, document) => parts.caller.postHint(path, document), parts.clock);
     this.#cache = parts.cache;
     this.#clock = parts.clock;
     this.#warn = parts.warn;
@@ -123,7 +126,7 @@ export class Finder {
     if (this.#services.size >= SERVICES_MAX) {
       throw new LimitError(`a client finds at most ${SERVICES_MAX} services; use a second client`);
     }
-    const polled = new PolledService(key, this.#parts);
+    const polled = new PolledService(key, this.#parts, this.#reporter);
     this.#services.set(key, polled);
     polled.firstPoll = this.#firstPoll(polled);
     this.watchSoon();
@@ -173,6 +176,7 @@ export class Finder {
 
   /** Tells all tasks to end. Does not wait for their requests. */
   stop() {
+    this.#reporter.stop();
     this.#isStopped = true;
     this.#watcher.stop();
     this.#discoveryPause.wake();

@@ -4,6 +4,7 @@ import { Ejections } from './ejection.js';
 import { SettingError } from './errors.js';
 import { ServiceHistory } from './history.js';
 import { shown } from './settings.js';
+import { Split } from './split.js';
 
 /** Equal metadata has the same key. Throws SettingError if it is wrong. */
 export function keyOf(metadata) {
@@ -15,6 +16,8 @@ export function keyOf(metadata) {
 export class Group {
   plain;
   secure;
+  plainSplit;
+  secureSplit;
   ejections;
   service = new ServiceHistory(); // of the calls that have asked for this group
   #metadata;
@@ -24,6 +27,8 @@ export class Group {
     this.#metadata = Object.entries(metadata ?? {});
     this.plain = new Candidates(settings.zone);
     this.secure = new Candidates(settings.zone);
+    this.plainSplit = new Split(settings.zone);
+    this.secureSplit = new Split(settings.zone);
     this.ejections = new Ejections(settings, clock, random);
   }
 
@@ -31,6 +36,8 @@ export class Group {
     const members = targets.filter((one) => this.#hasMetadata(one.endpoint));
     this.plain.update(members.filter((one) => one.endpoint.isCallable()));
     this.secure.update(members.filter((one) => one.endpoint.isCallable(true)));
+    this.plainSplit.update(this.plain.all);
+    this.secureSplit.update(this.secure.all);
     this.ejections.update(members, [this.plain.all, this.secure.all]);
   }
 

@@ -25,6 +25,7 @@ const STALE = ['ECONNRESET', 'EPIPE'];
  * @property {number} connectMs includes resolving the host name
  * @property {number} totalMs from the start to the last byte of the response
  * @property {boolean} [isInBackground] whether the program may end meanwhile
+ * @property {boolean} [isOnce] whether it must not be repeated, and so needs a new connection
  */
 
 /** @typedef {{status: number, headers: Record<string, string|string[]|undefined>, body: Buffer}} Response */
@@ -53,7 +54,7 @@ export class HttpTransport {
   async request(call) {
     const deadline = performance.now() + call.totalMs;
     const again = (error) => (error.isStale ? send(call, this.#fresh, deadline) : Promise.reject(error));
-    const opened = await send(call, this.#agents, deadline).catch(again);
+    const opened = await send(call, call.isOnce ? this.#fresh : this.#agents, deadline).catch(again);
     try {
       return { status: opened.pieces.statusCode, headers: opened.pieces.headers, body: await opened.whole() };
     } catch (error) {

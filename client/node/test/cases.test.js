@@ -19,6 +19,7 @@ import { Nodes } from '../lib/nodes.js';
 import { follow, poll as pollFor } from '../lib/poller.js';
 import { isSuspicious } from '../lib/preservation.js';
 import { instanceKey, nodeUrl, serviceKey, settle } from '../lib/settings.js';
+import { shareOf } from '../lib/split.js';
 import { View } from '../lib/view.js';
 import { aliveMs, StreamPause, WatchedLists } from '../lib/watched.js';
 import { respond, FakeClock, FakeCluster, instance, listingOf, problem } from './support.js';
@@ -184,6 +185,15 @@ const checks = {
       }
       if (step.ejected) assert.deepEqual(balancer.ejected(), step.ejected);
     }
+  },
+
+  async splits(one, tools) {
+    if (one.like) {
+      await checks[one.like](one, tools);
+      return;
+    }
+    const share = shareOf(one.metadata);
+    assert.deepEqual(share && { hundredths: share.hundredths, group: share.part, guarded: share.isGuarded }, one.share);
   },
 
   consistent_hash({ key, slot, value, distance: expected, instances, keys = {} }) {
