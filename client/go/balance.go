@@ -9,6 +9,7 @@ import (
 // target is what the balancer knows about one endpoint. It ends with the process that it describes.
 type target struct {
 	endpoint *Endpoint
+	share    share
 	weight   float64       // at this moment of the warm-up; never 0
 	joined   time.Duration // when the warm-up began; `never` if there is none
 	credit   float64       // for round robin
@@ -33,6 +34,9 @@ type balancer struct {
 	groups    []*group      // the first one has all endpoints, the others those with the metadata that the program wants
 
 	failedSincePick bool // whether a call has failed since the last first attempt of the policy automatic
+
+	splitTurn    float64 // from 0 to 1; it picks the group for a call to a service with a split
+	hasSplitTurn bool
 }
 
 func newBalancer(config *Config, clock clock, rng *rng, newest func() *List) *balancer {
@@ -97,6 +101,9 @@ func (b *balancer) choose(how choice) (*target, error) {
 	if usable = usable.without(how.tried); len(usable.targets) == 0 {
 		return nil, faultf(ErrNoEndpoint, "cannot pick an endpoint of %s: all were tried or excluded", list.Service)
 	}
+	if of.split != nil {
+		of, usable = b.narrow(of, usable, how)
+	}
 	switch how.policy {
 	case Automatic:
 		return b.automatic(of, usable, how, evidence{among.service, now}), nil
@@ -139,7 +146,7 @@ func (b *balancer) update() *List {
 		} else {
 			targets[at] = &target{credit: b.rng.uniform(0, float64(endpoint.Weight)), points: pointsAtStart, joined: joined}
 		}
-		targets[at].endpoint = endpoint
+		targets[at].endpoint, targets[at].share = endpoint, shareOf(endpoint.Metadata)
 		b.warnAboutWeight(list.Service, endpoint)
 	}
 	b.endpoints, b.targets = list.Endpoints, targets

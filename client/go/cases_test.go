@@ -26,7 +26,7 @@ var checks = map[string]func(t *testing.T, text []byte, random *fixed){
 	"node_urls": checkNodeURL, "names": checkName, "service_urls": checkServiceURL, "responses": checkResponse, "retry_after": checkRetryAfter, "instances": checkInstances,
 	"weights": checkWeight, "suspicious_responses": checkSuspicious, "balancer": checkBalancer, "selection": checkBalancer, "node_selection": checkNodeSelection,
 	"preservation": checkPreservation, "calls": checkCalls, "automatic": checkAutomatic, "shares": checkShares, "consistent_hash": checkConsistentHash,
-	"event_stream": checkEventStream, "watch_paths": checkWatchPath, "stream_pauses": checkStreamPauses, "watching": checkWatching,
+	"splits": checkSplit, "event_stream": checkEventStream, "watch_paths": checkWatchPath, "stream_pauses": checkStreamPauses, "watching": checkWatching,
 	"cache_names": checkCacheName, "cache_places": checkCachePlace, "cache_contents": checkCacheContent, "cache_cleanup": checkCacheCleanup,
 }
 

@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"hash/crc32"
+	"iter"
 	"math"
 	"math/bits"
 	"sort"
@@ -38,6 +39,16 @@ func mix(h uint32) uint32 {
 
 func slotOf(key string) uint32 { return mix(crc32.ChecksumIEEE([]byte(key))) % slotCount }
 
+// slotsOf returns the slot of a key, and then those whose owners stand in for its own.
+func slotsOf(key string) iter.Seq[uint32] {
+	return func(yield func(uint32) bool) {
+		own := slotOf(key)
+		for try, slot := uint32(1), own; yield(slot) && try <= slotTries; try++ {
+			slot = mix(own+try*slotStep) % slotCount
+		}
+	}
+}
+
 // distance returns -log2(value / 2^32) in units of 2^-32.
 func distance(value uint32) uint64 {
 	zeros := bits.LeadingZeros32(value)
@@ -59,11 +70,15 @@ type hashed struct {
 	weight uint64
 }
 
+func hashedOf(id string, weight int) hashed {
+	sum := sha256.Sum256([]byte(id))
+	return hashed{binary.BigEndian.Uint32(sum[:]), binary.BigEndian.Uint32(sum[4:]), uint64(weight)}
+}
+
 func newOwners(targets []*target) *owners {
 	o := &owners{instances: make([]hashed, len(targets)), equal: true, known: make([]int32, slotCount)}
 	for at, one := range targets {
-		sum := sha256.Sum256([]byte(one.endpoint.ID))
-		o.instances[at] = hashed{binary.BigEndian.Uint32(sum[:]), binary.BigEndian.Uint32(sum[4:]), uint64(one.fullWeight())}
+		o.instances[at] = hashedOf(one.endpoint.ID, one.fullWeight())
 		o.equal = o.equal && o.instances[at].weight == o.instances[0].weight
 	}
 	return o
@@ -104,15 +119,12 @@ func (k *kind) ownerOf(key string, usable []*target) *target {
 	if k.owners == nil {
 		k.owners = newOwners(k.targets)
 	}
-	slot := slotOf(key)
-	owner := k.targets[k.owners.of(slot)]
-	for try := uint32(1); !includes(usable, owner); try++ {
-		if try > slotTries {
-			return usable[0]
+	for slot := range slotsOf(key) {
+		if owner := k.targets[k.owners.of(slot)]; includes(usable, owner) {
+			return owner
 		}
-		owner = k.targets[k.owners.of(mix(slot+try*slotStep)%slotCount)]
 	}
-	return owner
+	return usable[0]
 }
 
 // includes reports whether the targets, which are sorted by id, include this one.

@@ -40,6 +40,9 @@ func (g *group) usable(of *kind, zone string, now time.Duration) *pool {
 		of.inUse = poolOf(of.targets, func(*target) bool { return true })
 	}
 	of.near = poolOf(of.inUse.targets, func(one *target) bool { return zone != "" && one.endpoint.Zone == zone })
+	if of.split != nil {
+		of.split.divide(of.inUse, of.near)
+	}
 	return of.inUse
 }
 
@@ -61,7 +64,7 @@ func (b *balancer) judge(one *target, ok bool, now time.Duration) {
 			}
 			if kept.failures >= b.config.EjectAfter {
 				if b.standsOut(g, kept, now) {
-					b.eject(kept, now)
+					b.eject(kept, one.share.guarded, now)
 					g.outdate()
 				}
 				b.spare(g, now)
@@ -91,12 +94,16 @@ func (b *balancer) standsOut(g *group, suspect *ejection, now time.Duration) boo
 	return (2*out <= len(g.candidates) || succeeded) && math.Pow(failures/(calls+1), float64(suspect.failures)) <= chanceMax
 }
 
-func (b *balancer) eject(one *ejection, now time.Duration) {
+// eject begins an ejection. A guarded endpoint returns soon, and for a whole row of calls: the nodes judge it by those.
+func (b *balancer) eject(one *ejection, guarded bool, now time.Duration) {
+	if one.failures = b.config.EjectAfter - 1; guarded {
+		one.failures, one.times = 0, 0
+	}
 	length := doubled(b.config.Eject, one.times, b.config.EjectMax)
 	if one.times < ejectionsMax {
 		one.times++
 	}
-	one.failures, one.spared, one.until = b.config.EjectAfter-1, false, now+b.rng.spread(length, 0.8, 1.2)
+	one.spared, one.until = false, now+b.rng.spread(length, 0.8, 1.2)
 }
 
 // spare is called when an endpoint goes on failing, or the list has changed. If all endpoints for the same calls fail,

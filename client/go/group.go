@@ -19,12 +19,19 @@ type group struct {
 // kind has the endpoints for one kind of call.
 type kind struct {
 	targets   []*target     // the candidates, sorted by id
+	split     *split        // nil unless all candidates have a share
 	owners    *owners       // of the slots of consistent hashing; nil before the first use
 	inUse     *pool         // without the ejected ones; nil if it must be made again
 	near      *pool         // those of inUse that are in the zone of the client
 	expiresAt time.Duration // when an ejection ends, so that inUse must be made again
 
 	turn, nearTurn uint64 // of the policy automatic
+}
+
+// beginTurns makes programs that start together begin with different endpoints.
+func (k *kind) beginTurns(rng *rng) {
+	k.turn = uint64(rng.uniform(0, 1<<32))
+	k.nearTurn = k.turn
 }
 
 func newGroup(metadata map[string]string) *group {
@@ -79,9 +86,8 @@ func sameMetadata(a, b map[string]string) bool {
 func (b *balancer) fill(g *group) {
 	for at := range g.kinds {
 		of := &g.kinds[at]
-		if len(of.targets) == 0 { // programs that start together begin with different endpoints
-			of.turn = uint64(b.rng.uniform(0, 1<<32))
-			of.nearTurn = of.turn
+		if len(of.targets) == 0 {
+			of.beginTurns(b.rng)
 		}
 		var weighted, weightless []*target
 		for _, one := range b.targets {
@@ -96,6 +102,7 @@ func (b *balancer) fill(g *group) {
 		if of.targets, of.owners, of.inUse = weighted, nil, nil; len(weighted) == 0 {
 			of.targets = weightless
 		}
+		of.split = b.splitOf(of.targets, of.split)
 	}
 	g.candidates = append([]*target{}, g.kinds[0].targets...)
 	for _, one := range g.kinds[1].targets {

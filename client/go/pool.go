@@ -38,6 +38,8 @@ func (p *pool) without(ids []string) *pool {
 	return poolOf(p.targets, func(one *target) bool { return !left[one.endpoint.ID] })
 }
 
+func (p *pool) empty() bool { return len(p.targets) == 0 }
+
 func (p *pool) meanWeight() float64 { return p.sums[len(p.sums)-1] / float64(len(p.sums)) }
 
 // at returns the target at this part of all weights, from 0 to 1.
