@@ -37,6 +37,7 @@ type balancer struct {
 
 	splitTurn    float64 // from 0 to 1; it picks the group for a call to a service with a split
 	hasSplitTurn bool
+	observed     observations
 }
 
 func newBalancer(config *Config, clock clock, rng *rng, newest func() *List) *balancer {

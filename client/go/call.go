@@ -116,6 +116,9 @@ func (b *balancer) record(one *target, how choice, status int, outcome Outcome, 
 	if !failed && outcome != Success && outcome != Rejected {
 		return
 	}
+	if one.share.valid() {
+		b.count(one.share.group, failed)
+	}
 	one.traffic.addResult(failed || status == http.StatusTooManyRequests, now)
 	one.traffic.endedAt, one.traffic.refused = now, outcome != Success || status >= http.StatusBadRequest
 	one.addPoints(pointsFor(outcome))

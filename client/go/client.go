@@ -16,6 +16,7 @@ type Client struct {
 	nodes     *nodeSet
 	caller    *caller
 	discovery *discovery
+	reporter  *reporter
 	watcher   *watcher // nil if the client only polls
 
 	tasks    sync.WaitGroup
@@ -51,6 +52,7 @@ func newClient(config Config, clock clock, rng *rng) (*Client, error) {
 	c.caller = newCaller(&c.config, c.nodes, clock)
 	c.caller.oldestList = c.oldestList
 	c.discovery = &discovery{config: &c.config, caller: c.caller, files: c.files, clock: clock, rng: rng, wanted: make(chan struct{}, 1)}
+	c.reporter = newReporter(c)
 	if !config.NoWatch {
 		c.watcher = newWatcher(c)
 		c.discovery.responded = c.watcher.responded
@@ -75,6 +77,15 @@ func (c *Client) background(ctx context.Context, run func(context.Context)) {
 		defer c.tasks.Done()
 		run(ctx)
 	}()
+}
+
+// startUnlessStopped runs a task until the client stops to find services.
+func (c *Client) startUnlessStopped(run func(context.Context)) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.stopped.Err() == nil {
+		c.background(c.stopped, run)
+	}
 }
 
 // Register registers an instance and renews its lease until it is cancelled. It waits for a response until ReadyTimeout

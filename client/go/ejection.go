@@ -21,6 +21,10 @@ type ejection struct {
 
 func (e *ejection) lasts(now time.Duration) bool { return e != nil && e.until > now && !e.spared }
 
+func (e *ejection) lastsOrEndedWithin(length, now time.Duration) bool {
+	return e != nil && e.times > 0 && now < e.until+length
+}
+
 func (e *ejection) hasFailures() bool { return e != nil && e.failures > 0 }
 
 // usable returns the endpoints for a call, without the ejected ones. If all are ejected, all are used.
@@ -66,6 +70,7 @@ func (b *balancer) judge(one *target, ok bool, now time.Duration) {
 				if b.standsOut(g, kept, now) {
 					b.eject(kept, one.share.guarded, now)
 					g.outdate()
+					b.reportWithin(0)
 				}
 				b.spare(g, now)
 			}

@@ -42,6 +42,7 @@ func newFinder(c *Client, service string) *finder {
 		began: c.clock.now(), ready: make(chan struct{}), woken: make(chan struct{}, 1), view: newView(service, c.config.Poll, c.config.Preserve),
 	}
 	f.balancer = newBalancer(&c.config, c.clock, c.rng, f.newest)
+	f.balancer.observed.expect = c.reporter.expect
 	f.due = f.began
 	return f
 }

@@ -90,8 +90,10 @@ func exchange(ctx context.Context, transport http.RoundTripper, method, url, tag
 	}
 	request.Header.Set("Accept", "application/json")
 	// This header tells the transport to repeat the request if the node had closed a reused connection. The transport
-	// does not send the header, since it is empty.
-	request.Header["Idempotency-Key"] = []string{}
+	// does not send the header, since it is empty. The counts of a report must not arrive twice.
+	if method != http.MethodPost {
+		request.Header["Idempotency-Key"] = []string{}
+	}
 	if body != nil {
 		request.Header.Set("Content-Type", "application/json")
 	}
