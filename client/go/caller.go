@@ -51,6 +51,7 @@ type apiRequest struct {
 	only         string                   // the only node to ask
 	until        func() time.Duration     // returns the deadline; nil if there is none
 	giveUp       func() bool              // called before each further attempt; if it returns true, the request ends
+	quiet        bool                     // whether the log says nothing about its failure
 }
 
 // Stats counts events since the start of the client.
@@ -146,7 +147,7 @@ func (c *caller) ask(ctx context.Context, q apiRequest) (*apiResponse, error) {
 	}
 	err := faultf(ErrUnavailable, "no node responded to %s %s (%s); check that one of %s runs and can be reached",
 		q.method, q.path, reason, strings.Join(known, ", "))
-	needed := q.only == "" && q.path != discoveryPath
+	needed := q.only == "" && q.path != discoveryPath && !q.quiet
 	if len(tried) > 0 && needed && (q.giveUp == nil || !q.giveUp()) {
 		c.beginOutage(q.method, err, responses)
 	}
@@ -237,7 +238,7 @@ func (c *caller) askOne(ctx context.Context, node string, q apiRequest, bound ti
 		return nil, ctx.Err() // the program stopped the request, so the node did not fail
 	}
 	if errors.Is(err, errDenied) {
-		return nil, c.denied(c.failed(node, sent, "", err))
+		return nil, c.denied(q, c.failed(node, sent, "", err))
 	}
 	if err != nil {
 		return nil, c.failed(node, sent, retryAfter, err)
@@ -247,15 +248,17 @@ func (c *caller) askOne(ctx context.Context, node string, q apiRequest, bound ti
 		c.endOutage(q.method, node)
 	}
 	if got.status == http.StatusForbidden && got.refusal(q.kinds) != nil { // no quarantine: the token may allow other requests
-		return nil, c.denied(fmt.Errorf("%s: %w", node, got.denial()))
+		return nil, c.denied(q, fmt.Errorf("%s: %w", node, got.denial()))
 	}
 	return got, nil
 }
 
 // denied records and logs that a node has denied access. It returns the error as an errDenied.
-func (c *caller) denied(err error) error {
+func (c *caller) denied(q apiRequest, err error) error {
 	c.count(func(s *Stats) { s.LastError = err.Error() })
-	c.warn(&c.logDenialAt, err.Error())
+	if !q.quiet {
+		c.warn(&c.logDenialAt, err.Error())
+	}
 	return faultf(errDenied, "%v", err)
 }
 

@@ -10,6 +10,10 @@ import (
 // leave starts to drain and cancel the instance, and returns at once. A second call can only shorten the drain.
 func (h *Handle) leave(drain time.Duration) {
 	h.mu.Lock()
+	if h.isOut() {
+		h.waits = false
+		h.stopRequests()
+	}
 	now, drain := h.clock.now(), max(drain, 0)
 	if end := now + drain + h.config.StopTimeout; !h.over() && (h.giveUpAt == never || end < h.giveUpAt) {
 		if h.giveUpAt == never {
@@ -26,6 +30,16 @@ func (h *Handle) leave(drain time.Duration) {
 	}
 	h.mu.Unlock()
 	offer(h.wake, struct{}{})
+}
+
+// stopWaiting ends a registration that only waits to return.
+func (h *Handle) stopWaiting() {
+	h.mu.Lock()
+	waits := h.waits
+	h.mu.Unlock()
+	if waits {
+		h.leave(0)
+	}
 }
 
 // latest returns the latest time for the first cancel request. Half of StopTimeout is then left to repeat it. h.mu is
@@ -51,7 +65,7 @@ func (h *Handle) cancelDue() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	cancelAt := h.cancelAt()
-	return cancelAt != never && (!h.accepted || h.clock.now() >= cancelAt || h.requests.Err() != nil)
+	return cancelAt != never && (!h.accepted() || h.clock.now() >= cancelAt || h.requests.Err() != nil)
 }
 
 // deadline is for a request that starts now. It returns a function that computes the deadline of the request. It
@@ -94,7 +108,7 @@ func (h *Handle) cancel(ctx context.Context) (time.Duration, bool) {
 		if delay := h.backOff(err); h.clock.now()+delay < giveUpAt {
 			return delay, true
 		}
-		if !h.accepted {
+		if !h.accepted() {
 			err = errNotAccepted
 		}
 	}

@@ -131,9 +131,7 @@ func (c *Client) newHandleOf(service string, registration Registration) (*Handle
 	}
 	if before == nil && len(c.handles) >= registrationsMax {
 		for one, handle := range c.handles {
-			if handle.State() == Replaced {
-				handle.leave(0)
-			}
+			handle.stopWaiting()
 			if handle.State().final() {
 				delete(c.handles, one)
 			}
@@ -150,8 +148,8 @@ func (c *Client) newHandleOf(service string, registration Registration) (*Handle
 	if err != nil {
 		return nil, err
 	}
-	if before != nil && before.State() == Replaced {
-		before.leave(0)
+	if before != nil {
+		before.stopWaiting()
 	}
 	c.incarnation = incarnation
 	c.handles[of] = handle

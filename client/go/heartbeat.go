@@ -24,6 +24,11 @@ var errNotAccepted = errors.New("no node had accepted its registration")
 // run sends requests until the registration or the context ends.
 func (h *Handle) run(ctx context.Context) {
 	defer close(h.ended)
+	defer func() {
+		h.mu.Lock()
+		defer h.mu.Unlock()
+		h.closeDone()
+	}()
 	defer h.settle()
 	defer h.stopRequests()
 	for ctx.Err() == nil {
@@ -37,6 +42,9 @@ func (h *Handle) run(ctx context.Context) {
 	defer h.mu.Unlock()
 	h.unconfirmed = !h.current.final()
 }
+
+// accepted reports whether a node has ever accepted the registration.
+func (h *Handle) accepted() bool { return h.registrations > 0 }
 
 func (h *Handle) settle() { h.settledOnce.Do(func() { close(h.settled) }) }
 
@@ -52,6 +60,8 @@ func (h *Handle) step(ctx context.Context) (time.Duration, bool) {
 	case waits && leaves:
 		h.finish(Cancelled, nil)
 		return 0, false
+	case waits && state == Cancelled:
+		return h.awaitRestore()
 	case waits:
 		err = h.askForID()
 	case state.final():
@@ -114,19 +124,20 @@ func (h *Handle) ask(q apiRequest) (*apiResponse, error) {
 		q.method = http.MethodPut
 	}
 	q.path, q.giveUp, q.until = h.path+q.path, h.cancelDue, h.deadline()
+	h.mu.Lock()
+	q.quiet = h.current == Cancelled
+	h.mu.Unlock()
 	got, err := h.caller.ask(h.requests, q)
-	h.replacement = ""
+	h.replacement, h.nextIncarnation = "", 0
 	if got != nil && got.status >= 400 {
-		h.replacement = textOf(objectOf(got.body)["replacement"])
+		problem := objectOf(got.body)
+		h.replacement, h.nextIncarnation = textOf(problem["replacement"]), numberOf(problem["next_incarnation"])
 	}
 	return got, err
 }
 
-// finish ends the registration with this state, or with Refused if the state is empty.
+// finish ends the registration with this state.
 func (h *Handle) finish(state State, err error) {
-	if state == "" {
-		state = Refused
-	}
 	h.mu.Lock()
 	h.current, h.waits = state, false
 	if err != nil {
@@ -163,9 +174,9 @@ func (h *Handle) register(returnsAs int64) error {
 	got, err := h.ask(q)
 	var refused *RefusedError
 	if errors.As(err, &refused) && (refused.Status == http.StatusConflict || refused.Status == http.StatusGone) &&
-		!h.accepted && info.Incarnation != 0 {
+		!h.accepted() && info.Incarnation != 0 {
 		h.mu.Lock()
-		h.incarnation = numberOf(objectOf(got.body)["next_incarnation"]) // the wall clock was set back, so the node chooses the incarnation
+		h.incarnation = h.nextIncarnation // the wall clock was set back, so the node chooses the incarnation
 		h.mu.Unlock()
 		return nil
 	}
@@ -178,7 +189,8 @@ func (h *Handle) register(returnsAs int64) error {
 	accepted := objectOf(got.body)
 	h.ports = []int64{numberOf(accepted["port"]), numberOf(accepted["secure_port"])}
 	h.caller.count(func(s *Stats) { s.Registrations++ })
-	h.accepted, h.interval = true, seconds(intervalOf(got.body))
+	h.registrations++
+	h.interval = seconds(intervalOf(got.body))
 	if duration := numberOf(objectOf(accepted["lease"])["duration_s"]); duration > 0 {
 		h.renewal = max(seconds(duration)-h.interval, h.interval)
 	}
@@ -186,6 +198,7 @@ func (h *Handle) register(returnsAs int64) error {
 	h.mu.Lock()
 	h.current, h.waits, h.address = Registered, false, textOf(accepted["address"])
 	h.acknowledge(info.Status)
+	h.reopenDone()
 	if h.incarnation == 0 || returnsAs != 0 {
 		h.incarnation = numberOf(accepted["incarnation"])
 	}
@@ -251,15 +264,17 @@ func (h *Handle) renew() error {
 // outlasts reports whether the registration may return after this refusal. Otherwise it ends it.
 func (h *Handle) outlasts(refused *RefusedError, waited bool) bool {
 	switch {
-	case h.accepted && mayReturn(h.replacement):
+	case h.accepted() && mayReturn(h.replacement):
 		h.beginToWait(refused, "a later process has registered the same id")
 		return true
-	case h.replacement == "cancelled":
-		h.finish(Cancelled, refused)
-	case waited:
+	case h.accepted() && h.replacement == "restored": // before the client has noticed the cancel
+		return h.returnAsRestored() || h.beginToAwaitRestore(refused)
+	case h.replacement == "cancelled", !waited && refused.Status == http.StatusGone:
+		return h.beginToAwaitRestore(refused)
+	case waited, refused.Status == http.StatusConflict:
 		h.finish(Replaced, refused)
 	default:
-		h.finish(map[int]State{http.StatusConflict: Replaced, http.StatusGone: Cancelled}[refused.Status], refused)
+		h.finish(Refused, refused)
 	}
 	return false
 }
@@ -277,7 +292,7 @@ func (h *Handle) beginToWait(err error, why string) {
 
 // askForID asks what has become of the replacement, and returns to the registry if the contract allows that.
 func (h *Handle) askForID() error {
-	got, err := h.ask(apiRequest{path: "/renew" + h.fence()})
+	_, err := h.ask(apiRequest{path: "/renew" + h.fence()})
 	info, now := h.Info(), h.clock.now()
 	switch {
 	case err == nil: // the node has this incarnation after all
@@ -300,8 +315,8 @@ func (h *Handle) askForID() error {
 	if h.openAt, open = openPort(h.requests, info.Address, h.ports, h.config.ConnectTimeout); !open || h.State() == Cancelled {
 		return nil
 	}
-	if next := numberOf(objectOf(got.body)["next_incarnation"]); next != 0 {
-		return h.register(next)
+	if h.nextIncarnation != 0 {
+		return h.register(h.nextIncarnation)
 	}
 	return h.register(info.Incarnation)
 }

@@ -30,7 +30,8 @@ type Registration struct {
 // State is the state of a registration.
 type State string
 
-// The states of a registration. Refused and Cancelled are final.
+// The states of a registration. Refused is final. So is Cancelled, unless an operator has cancelled the
+// registration, and restores it within an hour.
 const (
 	Registering State = "registering"
 	Registered  State = "registered"
@@ -73,22 +74,27 @@ type Handle struct {
 	ended             chan struct{} // closed when the goroutine ends
 
 	// Used by the goroutine only.
-	accepted      bool          // whether a node has accepted the registration
-	cancelling    bool          // only the cancel may be sent now
-	interval      time.Duration // between heartbeats
-	renewal       time.Duration // how long a request may take at all nodes together, so that the lease holds
-	nextHeartbeat time.Duration // when the next one is due
-	replacement   string        // what has become of the process that took the id, by the last response
-	freeSince     time.Duration // since when the nodes have said that nobody has the id, or `never`
-	ports         []int64       // those that the node recorded, or 0
-	openAt        string        // the address and port whose being open let it return, or empty
+	registrations   int           // that nodes have accepted
+	cancelling      bool          // only the cancel may be sent now
+	interval        time.Duration // between heartbeats
+	renewal         time.Duration // how long a request may take at all nodes together, so that the lease holds
+	nextHeartbeat   time.Duration // when the next one is due
+	replacement     string        // what has become of the process that took the id, by the last response
+	nextIncarnation int64         // the one with which to return, by the last response, or 0
+	restoreUntil    time.Duration // until when an operator can undo the cancel
+	freeSince       time.Duration // since when the nodes have said that nobody has the id, or `never`
+	ports           []int64       // those that the node recorded, or 0
+	openAt          string        // the address and port whose being open let it return, or empty
 
 	requests     context.Context // the context of all requests except the cancel; it ends at latest()
 	stopRequests context.CancelFunc
 
 	mu           sync.Mutex // guards the fields below
 	current      State
-	waits        bool // whether it is replaced, and may return
+	waits        bool          // whether it is replaced or an operator has cancelled it, and it may return
+	returning    bool          // whether it registers at this moment, since an operator has restored it
+	done         chan struct{} // for Done
+	isDone       bool          // whether that is closed
 	wanted       Status
 	acknowledged Status
 	incarnation  int64
@@ -115,6 +121,7 @@ func newHandle(c *Client, service string, given Registration, incarnation int64)
 		requests: requests, stopRequests: stop, config: &c.config, caller: c.caller, clock: c.clock, rng: c.rng, service: service, id: given.ID,
 		path:   "/v1/services/" + escaped(service) + "/instances/" + escaped(given.ID),
 		fields: fields, given: given.Address, wake: make(chan struct{}, 1), settled: make(chan struct{}), ended: make(chan struct{}),
+		done:     make(chan struct{}),
 		interval: intervalStandard, renewal: durationMax, current: Registering, wanted: given.Status, incarnation: incarnation, giveUpAt: never, drainingSince: never,
 	}, nil
 }
@@ -176,11 +183,15 @@ func (h *Handle) State() State { return h.Info().State }
 func (h *Handle) Err() error { return h.Info().Err }
 
 // Done returns a channel that is closed when the registration has ended. A replaced one may return, so the channel
-// stays open.
-func (h *Handle) Done() <-chan struct{} { return h.ended }
+// stays open. An operator's cancel closes it; if the registration is then restored, Done returns a new channel.
+func (h *Handle) Done() <-chan struct{} {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.done
+}
 
 // SetStatus sets the status of the instance. It returns at once; the client sends the status until a node accepts it.
-// It has no effect if State is final.
+// A registration that may return keeps the status for then; on one that has ended it has no effect.
 func (h *Handle) SetStatus(status Status) error {
 	if err := status.check(); err != nil {
 		return err
@@ -212,7 +223,7 @@ func (h *Handle) Cancel(ctx context.Context, drain time.Duration) error {
 	if !h.unconfirmed {
 		return nil
 	}
-	if !h.accepted { // the goroutine has ended, so it does not change this field any more
+	if !h.accepted() { // the goroutine has ended, so it does not change this field any more
 		return faultf(ErrUnavailable, "no node had accepted the registration of %s of %s", h.id, h.service)
 	}
 	return faultf(ErrUnavailable, "no node accepted the cancel of %s of %s (%v); it is removed when its lease ends", h.id, h.service, h.err)

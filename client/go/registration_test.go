@@ -125,8 +125,9 @@ func TestAForgottenInstanceRegistersAgain(t *testing.T) {
 		equal(t, "again", net.last().body["incarnation"], 5)
 		equal(t, "state", h.State(), Registered)
 		rules[onX] = problemOf(410, "cancelled")
-		equal(t, "continues", pass(h, clock, 10*time.Second), false)
+		pass(h, clock, 10*time.Second)
 		equal(t, "state", h.State(), Cancelled)
+		equal(t, "continues", pass(h, clock, restoreWithin), false)
 	}
 }
 
@@ -359,11 +360,9 @@ func TestDoneStaysOpenWhileReplaced(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		equal(t, "continues", pass(h, clock, time.Minute), state == Replaced)
+		pass(h, clock, time.Minute)
 		equal(t, "state", h.State(), state)
-		if state == Cancelled {
-			h.run(context.Background())
-			<-h.Done()
-		}
+		equal(t, "done", isClosed(h.Done()), state == Cancelled)
+		equal(t, "continues", pass(h, clock, restoreWithin), state == Replaced)
 	}
 }
