@@ -6,6 +6,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -135,8 +136,25 @@ struct EndpointNumbers {
   unsigned points = 0;       ///< For `adaptive`: 1 to 200.
 };
 
+struct CallCounts {
+  std::uint64_t calls = 0;     ///< That have ended, without cancelled ones and errors of the caller.
+  std::uint64_t failures = 0;  ///< Those of them that count against their endpoint.
+};
+
+/// What a balancer has seen of its endpoints. A client reports it to the nodes.
+struct Observations {
+  /// By the version that a split names. No version stands for the others.
+  using Calls = std::map<std::optional<std::string>, CallCounts>;
+
+  std::set<std::string> ejected;
+  /// The ejected endpoints, and those that have had no success since they returned less than `eject` ago.
+  std::set<std::string> avoided;
+  Calls calls;  ///< Only while the service has a split.
+};
+
 /// Picks among the endpoints of one service. It needs no registry: simulators, benchmarks and programs with a list of
-/// their own use it directly.
+/// their own use it directly. If all candidates for a call have the metadata `muster-share`, the call first picks a
+/// version by its share, and then the policy picks among that version's endpoints.
 ///
 /// Any thread may call any function at any time. `call` and `Call::end` take no lock and allocate no memory, except for
 /// the table of `consistent_hash`, which the first call with this policy creates. In a child process after `fork`, the
@@ -178,9 +196,12 @@ class Balancer {
   /// The ids of the endpoints that get no calls, since their calls failed. Sorted.
   std::vector<std::string> ejected(Time now = {});
   /// Calls `works` for each endpoint whose ejection ends within `ahead`. If it returns false, the endpoint stays
-  /// ejected, for twice as long as before. `works` may block: call this from a thread that may wait, about as often as
-  /// `ahead`.
+  /// ejected, for twice as long as before, unless its share is guarded. `works` may block: call this from a thread that
+  /// may wait, about as often as `ahead`.
   void check_ejected(const std::function<bool(const Endpoint&)>& works, std::chrono::milliseconds ahead, Time now = {});
+
+  /// Returns the observations, and begins to count calls anew. Leave this to the client if the balancer belongs to one.
+  Observations take_observations(Time now = {});
 
   /// Why `call` and `pick` find no endpoint, such as "none of its 2 instances is UP". Empty if there is one.
   std::string why_none(bool secure = false) const;

@@ -6,6 +6,8 @@ target_sources(muster_client PRIVATE
   ownership.cpp
   pool.cpp
   sha256.cpp
+  share.cpp
+  split.cpp
   state.cpp
 )
 target_link_libraries(muster_client PRIVATE OpenSSL::Crypto ZLIB::ZLIB)

@@ -120,6 +120,10 @@ void Balancer::check_ejected(const std::function<bool(const Endpoint&)>& works, 
   }
 }
 
+Observations Balancer::take_observations(Time now) {
+  return state_->take_observations(or_now(now));
+}
+
 std::string Balancer::why_none(bool secure) const {
   return state_->why_none(secure);
 }

@@ -26,6 +26,9 @@ inline std::uint32_t slot_of(std::string_view key) noexcept {
   return hash_of_key(key) % hash_slots;
 }
 
+/// How many other slots a call asks for an owner.
+constexpr std::uint32_t other_slots = 32;
+
 /// The slot that is asked for another owner after `attempt` of them cannot be used.
 constexpr std::uint32_t other_slot(std::uint32_t slot, std::uint32_t attempt) {
   return mix(slot + attempt * 0x9e3779b9) % hash_slots;

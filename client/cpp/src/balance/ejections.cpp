@@ -17,6 +17,11 @@ bool is_ejected(const Instance& instance, Time now) noexcept {
   return instance.ejected_until.load() > nanoseconds(now) && !instance.spared.load();
 }
 
+/// The nodes judge such an endpoint by its failures. So it returns soon, and for a whole row of calls.
+bool is_guarded(const Instance& instance) noexcept {
+  return instance.share && instance.share->guarded;
+}
+
 /// The candidates that work, with which a suspect is compared.
 struct Witnesses {
   double calls = 0;
@@ -86,14 +91,15 @@ void Ejections::judge(std::span<Instance* const> listed, Time now) noexcept {
 }
 
 void Ejections::eject(Instance& instance, Time now) noexcept {
-  const std::uint32_t ejections = instance.ejections.load(std::memory_order_relaxed);
+  const bool guarded = is_guarded(instance);
+  const std::uint32_t ejections = guarded ? 0 : instance.ejections.load(std::memory_order_relaxed);
   const double doubled = std::ldexp(static_cast<double>(settings_.eject.count()), static_cast<int>(ejections));
   const double length = std::min(doubled, static_cast<double>(settings_.eject_max.count())) * random_.between(0.8, 1.2);
   const std::int64_t until = nanoseconds(now) + static_cast<std::int64_t>(length * 1e6);
   instance.ejected_until.store(until, std::memory_order_relaxed);
   instance.spared.store(false, std::memory_order_relaxed);
   instance.returns.store(until, std::memory_order_relaxed);
-  instance.failures.store(std::max(settings_.eject_after, 1U) - 1, std::memory_order_relaxed);
+  instance.failures.store(guarded ? 0 : std::max(settings_.eject_after, 1U) - 1, std::memory_order_relaxed);
   instance.ejections.store(std::min(ejections + 1, doublings_max), std::memory_order_relaxed);
 }
 
@@ -144,9 +150,13 @@ std::uint32_t Ejections::weight_of(const Instance& instance, Time now, std::int6
   return limited_weight(instance.endpoint.weight) * static_cast<std::uint32_t>(tenths);
 }
 
+bool Ejections::is_avoided(const Instance& instance, Time now) const noexcept {
+  return instance.ejections.load() > 0 && instance.ejected_until.load() > nanoseconds(now - settings_.eject);
+}
+
 bool Ejections::prolong(Instance& instance, Time now) noexcept {
   // The ejection may have ended during the check. A call that succeeded since then counts more than the check.
-  if (instance.ejections.load(std::memory_order_relaxed) == 0) return false;
+  if (instance.ejections.load(std::memory_order_relaxed) == 0 || is_guarded(instance)) return false;
   eject(instance, now);
   return true;
 }

@@ -27,6 +27,9 @@ class Ejections {
   /// A check has shown that an ejected instance still does not work. Returns whether `apply` is due.
   bool prolong(Instance& instance, Time now) noexcept;
 
+  /// Whether it is ejected, or has had no success since it returned less than `eject` ago.
+  bool is_avoided(const Instance& instance, Time now) const noexcept;
+
   struct Applied {
     bool changed;  ///< An ejection or a weight.
     Time next;     ///< When to call `apply` again.

@@ -4,8 +4,11 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
+#include <optional>
 
 #include "client/cpp/src/balance/history.hpp"
+#include "client/cpp/src/balance/share.hpp"
+#include "client/cpp/src/balance/tally.hpp"
 #include "muster/balancer.hpp"
 
 namespace muster::detail {
@@ -76,7 +79,7 @@ constexpr int earlier_max = 3;
 /// An endpoint and what the balancer knows about it. Instances exist as long as the balancer, since calls may read them
 /// at any time. After one has left the list and its last call has ended, it becomes another one.
 ///
-/// All members except `endpoint` are atomic. Threads that end calls at the same moment may overwrite each other's
+/// All members that calls write are atomic. Threads that end calls at the same moment may overwrite each other's
 /// numbers; such a loss does no harm.
 struct alignas(64) Instance {
   /// The calls in flight, also those that began before the data of the endpoint changed.
@@ -108,6 +111,7 @@ struct alignas(64) Instance {
   std::atomic<std::int64_t> joined{0};         ///< When the warm-up began, or 0.
   std::atomic<std::int64_t> failing_since{0};  ///< When the first of `failures` ended.
   std::atomic<bool> suspect{false};            ///< Has just failed, often enough in a row for an ejection.
+  std::atomic<bool> has_share{false};          ///< Its calls are counted in `tally`.
 
   /// Gets the results of calls: this instance, or the one that has its id after a change. It is nullptr if the endpoint
   /// has left the list, or if nothing uses this instance.
@@ -120,6 +124,9 @@ struct alignas(64) Instance {
 
   /// Whether it is a candidate for calls without TLS, and with it. Only the writer uses this.
   std::array<bool, 2> candidate{};
+  Tally tally;
+  /// Only the writer uses it.
+  std::optional<Share> share;
 
   /// Only calls in flight and the writer read it.
   Endpoint endpoint;

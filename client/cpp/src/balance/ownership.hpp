@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -9,10 +10,44 @@
 
 namespace muster::detail {
 
-/// Which keys an instance owns, and since when, according to the lists that it got.
-class Ownership {
+/// Which slots one of several rivals wins by consistent hashing, and since when.
+class Contest {
  public:
   static constexpr Time never = Time::max();
+
+  /// The weights of the rivals, by name.
+  using Rivals = std::map<std::string, std::uint32_t>;
+
+  /// `own` need not be among the rivals. With `anew`, it has its slots only from now on.
+  void update(const std::string& own, const Rivals& rivals, bool anew, Time now);
+
+  /// Returns since when it has won the slot, or `never` if it does not.
+  Time since(std::uint32_t slot) const noexcept;
+
+ private:
+  /// Another rival, with the weight that it has or had.
+  struct Other {
+    std::uint64_t hash;
+    std::uint32_t weight;
+    bool first;  ///< Its name comes before the own one.
+    Time left;   ///< When it was no longer listed, or `never`.
+
+    bool operator<(const Other& other) const { return hash != other.hash ? hash < other.hash : weight < other.weight; }
+  };
+
+  void remember(std::vector<Other> listed, Time now);
+
+  std::uint64_t hash_ = 0;
+  std::uint32_t weight_ = 0;
+  Time since_ = never;         ///< When it was listed itself.
+  std::vector<Other> others_;  ///< Those that are listed, and those that left lately.
+};
+
+/// Which keys an instance owns, and since when, according to the lists that it got. With a split, its group must own
+/// the key, and the instance within that group, as for callers.
+class Ownership {
+ public:
+  static constexpr Time never = Contest::never;
 
   /// `id`: of the instance itself. `trust`: how long a list counts after its request was sent.
   Ownership(std::string id, std::chrono::milliseconds trust) : id_(std::move(id)), trust_(trust) {}
@@ -25,25 +60,11 @@ class Ownership {
   Time since(std::uint32_t slot, Time now) const noexcept;
 
  private:
-  /// Another instance, with the weight that it has or had.
-  struct Other {
-    std::uint64_t hash;
-    std::uint32_t weight;
-    bool first;  ///< Its id comes before the own one.
-    Time left;   ///< When it was no longer listed, or `never`.
-
-    bool operator<(const Other& other) const { return hash != other.hash ? hash < other.hash : weight < other.weight; }
-  };
-
-  void remember(std::vector<Other> listed, Time now);
-
   std::string id_;
   std::chrono::milliseconds trust_;
   Time sent_ = {};
-  std::uint64_t hash_ = 0;
-  std::uint32_t weight_ = 0;
-  Time since_ = never;         ///< When the instance itself was listed.
-  std::vector<Other> others_;  ///< Those that are listed, and those that left lately.
+  Contest groups_;  ///< Without a split there is one, which has no name.
+  Contest instances_;
 };
 
 }  // namespace muster::detail

@@ -8,7 +8,7 @@
 namespace muster::detail {
 namespace {
 
-constexpr std::uint32_t random_attempts = 32;
+constexpr std::uint32_t random_attempts = other_slots;
 
 /// How often a draw by weight may hit the first instance, before the second one is drawn without weights.
 constexpr int second_draws_max = 8;
@@ -23,6 +23,19 @@ constexpr float twice_as_busy = 2;
 
 bool Pool::accepts(const Endpoint& endpoint) const noexcept {
   return serves(endpoint, secure_) && (zone_.empty() || endpoint.zone == zone_);
+}
+
+bool Pool::has_other_than(std::span<const std::string> ids) const noexcept {
+  const Table& table = *this->table();
+  const std::uint32_t size = table.usable_size.load(std::memory_order_acquire);
+  for (std::uint32_t at = 0; at < size; ++at) {
+    Instance& instance = *table.usable[at].load(std::memory_order_acquire);
+    if (!instance.activity.begin()) continue;  // only a call in flight may read the endpoint
+    const bool is_other = std::ranges::find(ids, instance.endpoint.id) == ids.end();
+    instance.activity.end();
+    if (is_other) return true;
+  }
+  return false;
 }
 
 void Pool::reserve(std::size_t size) {

@@ -35,6 +35,8 @@ class Pool {
   /// Whether an endpoint can serve the calls of this pool.
   bool accepts(const Endpoint& endpoint) const noexcept;
   bool empty() const noexcept { return table()->usable_size.load(std::memory_order_acquire) == 0; }
+  /// Whether a usable instance has none of these ids.
+  bool has_other_than(std::span<const std::string> ids) const noexcept;
 
   double mean_weight() const noexcept { return table()->mean_weight.load(std::memory_order_relaxed); }
 

@@ -96,8 +96,9 @@ bool has_metadata(const Endpoint& endpoint, const std::map<std::string, std::str
 State::State(BalancerSettings settings)
     : settings_(limited(std::move(settings))),
       random_(settings_.random),
-      pools_{Pool(false, ""), Pool(true, ""), Pool(false, settings_.zone), Pool(true, settings_.zone)},
-      ejections_(settings_, random_) {
+      pools_(settings_.zone),
+      ejections_(settings_, random_),
+      split_(settings_, random_) {
   update({}, Time());
 }
 
@@ -126,11 +127,12 @@ void State::update(std::vector<Endpoint> endpoints, Time now) {
     if (before == nullptr && has_served) listed.back()->joined.store(nanoseconds(now));
   }
   if (listed == listed_ && !instances_.empty()) return;
-  for (Pool& pool : pools()) pool.reserve(listed.size());
+  pools_.reserve(listed.size());
 
   for (Instance* instance : listed) instance->activity.list();
   std::swap(listed, listed_);
   mark_candidates(listed_);
+  split_.regroup(listed_);
   apply(now, true);
   SortedSearch current(listed_);
   for (Instance* instance : listed) {
@@ -175,6 +177,9 @@ Instance* State::make(Endpoint endpoint, const Instance* before, std::vector<Ins
   instance->successor.store(instance);
   instance->hash.store(hash_of_id(endpoint.id));
   instance->hash_weight.store(limited_weight(endpoint.weight));
+  gather_calls(*instance);  // of the endpoint that it was
+  instance->share = share_of(endpoint);
+  instance->has_share.store(instance->share.has_value());
   instance->endpoint = std::move(endpoint);
   return instance;
 }
@@ -191,7 +196,8 @@ void State::apply(Time now, bool list_changed) noexcept {
   apply_at_.exchange(never, std::memory_order_acq_rel);
   const Ejections::Applied applied = ejections_.apply(listed_, now);
   if (list_changed || applied.changed) {
-    for (Pool& pool : pools()) pool.fill(listed_, list_changed, random_);
+    pools_.fill(listed_, list_changed, random_);
+    split_.fill(list_changed);
   }
   apply_at_.compare_exchange_strong(never, nanoseconds(applied.next), std::memory_order_relaxed);
 }
@@ -200,10 +206,15 @@ Instance* State::begin(const CallOptions& options, Time now) noexcept {
   apply_if_due(now);
   if (options.avoid.empty()) {
     std::uint32_t attempt = 0;
-    Instance* instance = choose(options, attempt, now);
+    Instance* instance = choose(pools_for(options, /*takes_turn=*/true), options, attempt, now);
     if (instance != nullptr && begin_at(*instance, options.secure, now)) return instance;
   }
   return begin_elsewhere(options, now);
+}
+
+Pools& State::pools_for(const CallOptions& options, bool takes_turn) noexcept {
+  Pools* group = split_.applies(options.secure) ? split_.pick(options, takes_turn) : nullptr;
+  return group != nullptr ? *group : pools_;
 }
 
 bool State::begin_at(Instance& instance, bool secure, Time now) noexcept {
@@ -219,7 +230,9 @@ bool State::begin_at(Instance& instance, bool secure, Time now) noexcept {
 Instance* State::begin_elsewhere(CallOptions options, Time now) noexcept {
   for (int round = 0; round < rounds_max; ++round) {
     std::uint32_t attempt = 0;
-    while (Instance* instance = choose(options, attempt, now)) {
+    // In the end, any endpoint is better than none.
+    Pools& pools = round == rounds_max - 1 ? pools_ : pools_for(options, /*takes_turn=*/false);
+    while (Instance* instance = choose(pools, options, attempt, now)) {
       ++attempt;
       if (!begin_at(*instance, options.secure, now)) continue;
       if (std::find(options.avoid.begin(), options.avoid.end(), instance->endpoint.id) == options.avoid.end())
@@ -231,21 +244,21 @@ Instance* State::begin_elsewhere(CallOptions options, Time now) noexcept {
   return nullptr;
 }
 
-bool State::uses_own_zone(bool secure) noexcept {
-  const double part = 2 * own_zone(secure).mean_weight() / std::max(everywhere(secure).mean_weight(), 1.0);
+bool State::uses_own_zone(Pools& pools, bool secure) noexcept {
+  const double part = 2 * pools.own_zone(secure).mean_weight() / std::max(pools.everywhere(secure).mean_weight(), 1.0);
   return part >= 1 || random_.between(0, 1) < part;
 }
 
-Instance* State::choose(const CallOptions& options, std::uint32_t& attempt, Time now) noexcept {
-  Pool& all = everywhere(options.secure);
+Instance* State::choose(Pools& pools, const CallOptions& options, std::uint32_t& attempt, Time now) noexcept {
+  Pool& all = pools.everywhere(options.secure);
   const Evidence evidence = this->evidence(now);
   // A retry takes no turn: else all first attempts could go to the same instance.
   if (options.policy != Policy::automatic || attempt > 0 || !options.avoid.empty())
     return all.pick(options, attempt, false, random_, evidence);
   const bool follows_failure = call_failed_.load(std::memory_order_relaxed) && call_failed_.exchange(false);
   const bool takes_turn = !follows_failure || evidence.is_at_limit() || random_.between(0, 3) < 1;
-  if (takes_turn && !settings_.zone.empty() && uses_own_zone(options.secure)) {
-    Instance* own = own_zone(options.secure).pick(options, attempt, true, random_, evidence);
+  if (takes_turn && !settings_.zone.empty() && uses_own_zone(pools, options.secure)) {
+    Instance* own = pools.own_zone(options.secure).pick(options, attempt, true, random_, evidence);
     if (own != nullptr && !own->ejected.load(std::memory_order_relaxed)) {
       Instance* better = all.first_or_better(own, random_, evidence);
       if (better == own || Evidence::would_overload(*own, *better)) return own;
@@ -292,6 +305,7 @@ void State::record(Instance& instance, Outcome outcome, const Flight& flight, Ti
   if (outcome == Outcome::caller_error || outcome == Outcome::cancelled) return;
   const bool success = outcome == Outcome::rejected || outcome == Outcome::success;
   const std::int32_t slot = flight.slot;
+  if (instance.has_share.load(std::memory_order_relaxed)) instance.tally.add(!success);
   instance.history.add_result(!success || flight.status == 429, now);
   instance.ended.store(nanoseconds(now), std::memory_order_relaxed);
   instance.history.has_refused = outcome != Outcome::success || flight.status >= 400;
@@ -338,6 +352,26 @@ std::vector<Endpoint> State::ejected(Time now, Time until) {
       ejected.push_back(instance->endpoint);
   }
   return ejected;
+}
+
+Observations State::take_observations(Time now) {
+  const std::lock_guard lock(mutex_);
+  if (nanoseconds(now) >= apply_at_.load(std::memory_order_relaxed)) apply(now, false);
+  Observations observed;
+  for (const Instance* instance : listed_) {
+    if (instance->ejected.load()) observed.ejected.insert(instance->endpoint.id);
+    if (ejections_.is_avoided(*instance, now)) observed.avoided.insert(instance->endpoint.id);
+  }
+  for (const auto& instance : instances_) gather_calls(*instance);
+  observed.calls = std::exchange(calls_, {});
+  return observed;
+}
+
+void State::gather_calls(Instance& instance) {
+  if (!instance.share) return;
+  const std::string& group = instance.share->group;
+  const auto version = group == others_group ? std::nullopt : std::optional(group.substr(version_prefix.size()));
+  add_counts(calls_, version, instance.tally.take());
 }
 
 void State::prolong_ejection(std::string_view id, Time now) {

@@ -1,10 +1,8 @@
 #pragma once
 
-#include <array>
 #include <atomic>
 #include <map>
 #include <memory>
-#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -12,9 +10,10 @@
 #include "client/cpp/src/balance/ejections.hpp"
 #include "client/cpp/src/balance/fork_mutex.hpp"
 #include "client/cpp/src/balance/instance.hpp"
-#include "client/cpp/src/balance/pool.hpp"
+#include "client/cpp/src/balance/pools.hpp"
 #include "client/cpp/src/balance/random.hpp"
 #include "client/cpp/src/balance/retry_budget.hpp"
+#include "client/cpp/src/balance/split.hpp"
 
 namespace muster::detail {
 
@@ -47,6 +46,7 @@ class State {
   /// The ejected endpoints whose ejection ends before `until`.
   std::vector<Endpoint> ejected(Time now, Time until);
   void prolong_ejection(std::string_view id, Time now);
+  Observations take_observations(Time now);
   std::string why_none(bool secure) const;
   Evidence evidence(Time now) const noexcept { return {service_, now}; }
   RetryBudget& retries() noexcept { return retries_; }
@@ -65,21 +65,23 @@ class State {
   std::vector<Instance*> find_unused();
   /// Makes an instance, or takes one that nothing uses. `before` is the instance that has this id now, or nullptr.
   Instance* make(Endpoint endpoint, const Instance* before, std::vector<Instance*>& unused);
-  std::span<Pool> pools() noexcept { return std::span(pools_).first(settings_.zone.empty() ? 2 : 4); }
-  const Pool& everywhere(bool secure) const noexcept { return pools_[secure ? 1 : 0]; }
-  Pool& everywhere(bool secure) noexcept { return pools_[secure ? 1 : 0]; }
-  Pool& own_zone(bool secure) noexcept { return pools_[secure ? 3 : 2]; }
+  /// Moves the counts of an instance to `calls_`.
+  void gather_calls(Instance& instance);
+  const Pool& everywhere(bool secure) const noexcept { return pools_.everywhere(secure); }
+  /// Those of the service, or of the group that gets this call.
+  Pools& pools_for(const CallOptions& options, bool takes_turn) noexcept;
   void measure(Instance& instance, const Flight& flight, Time now) noexcept;
   void cancelled(Instance& instance, const Flight& flight, Time now) noexcept;
-  bool uses_own_zone(bool secure) noexcept;
-  Instance* choose(const CallOptions& options, std::uint32_t& attempt, Time now) noexcept;
+  bool uses_own_zone(Pools& pools, bool secure) noexcept;
+  Instance* choose(Pools& pools, const CallOptions& options, std::uint32_t& attempt, Time now) noexcept;
 
   const BalancerSettings settings_;
   const Random random_;
-  std::array<Pool, 4> pools_;              // without TLS and with it: in all zones, and in the own zone
+  Pools pools_;
   std::atomic<std::int64_t> apply_at_{0};  // when an ejection or a step of a growing weight ends; 0 means now
   std::atomic<bool> call_failed_{false};   // since the last pick of `automatic`
   Ejections ejections_;
+  Split split_;
   alignas(64) RetryBudget retries_;  // each request writes it, so it is apart from what calls read
   ServiceHistory service_;
   std::atomic<std::size_t> users_{1};  // once the balancer is destroyed: instances with calls in flight
@@ -87,6 +89,7 @@ class State {
   mutable ForkMutex mutex_;
   std::vector<std::unique_ptr<Instance>> instances_;  // all that ever were
   std::vector<Instance*> listed_;                     // sorted by id
+  Observations::Calls calls_;                         // that were counted, and that no instance's tally has any more
 };
 
 }  // namespace muster::detail

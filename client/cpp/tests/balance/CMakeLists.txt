@@ -9,6 +9,7 @@ muster_test_program(client_balance_test TEST client.cpp.balance LABELS unit thre
     consistent_hash_test.cpp
     ejections_test.cpp
     policies_test.cpp
+    split_test.cpp
     threads_test.cpp
 )
 if(MUSTER_SANITIZE MATCHES thread AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)

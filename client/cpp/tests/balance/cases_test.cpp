@@ -13,6 +13,7 @@
 
 #include "client/cpp/src/balance/consistent_hash.hpp"
 #include "client/cpp/src/balance/evidence.hpp"
+#include "client/cpp/src/balance/share.hpp"
 #include "client/cpp/src/balance/state.hpp"
 #include "client/cpp/tests/balance/support.hpp"
 #include "muster/balancer.hpp"
@@ -39,6 +40,9 @@ std::vector<Endpoint> endpoints_of(const json& instances) {
     endpoint.secure_port = fields.value("secure_port", std::uint16_t{0});
     endpoint.zone = fields.value("zone", "");
     endpoint.incarnation = fields.value("incarnation", 0);
+    endpoint.metadata = fields.value("metadata", endpoint.metadata);
+    if (endpoint.metadata.contains("weight"))
+      endpoint.weight = static_cast<std::uint32_t>(std::stoul(endpoint.metadata["weight"]));
     endpoints.push_back(endpoint);
   }
   return endpoints;
@@ -118,8 +122,10 @@ class Runner {
   }
 
   void pick(const json& step) {
-    for (const json& id : step["pick"])
-      CHECK(balancer_->pick(options(step, "round_robin")).value().id == id.get<std::string>());
+    const std::string key = step.value("key", "");
+    CallOptions with_key = options(step, "round_robin");
+    with_key.key = key;
+    for (const json& id : step["pick"]) CHECK(balancer_->pick(with_key).value().id == id.get<std::string>());
   }
 
   void report(const json& step) {
@@ -209,6 +215,23 @@ TEST_CASE("calls and their outcomes agree with the shared cases") {
 
 TEST_CASE("the shares of endpoints agree with the shared cases") {
   run_all("shares");
+}
+
+TEST_CASE("shares by version agree with the shared cases") {
+  const json file = cases_of("splits");
+  for (const json& one : file["cases"]) {
+    INFO(one.value("name", one.dump()));
+    if (one.contains("like")) {
+      Runner(one["like"] == "shares" ? json::object() : file, one);
+      continue;
+    }
+    Endpoint endpoint;
+    one["metadata"].get_to(endpoint.metadata);
+    json read;
+    if (const auto share = detail::share_of(endpoint))
+      read = {{"hundredths", share->hundredths}, {"group", share->group}, {"guarded", share->guarded}};
+    CHECK(read == one["share"]);
+  }
 }
 
 TEST_CASE("comparisons of two endpoints agree with the shared cases") {

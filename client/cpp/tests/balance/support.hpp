@@ -20,6 +20,13 @@ inline muster::Endpoint an_endpoint(std::string id, std::uint32_t weight = 100) 
   return endpoint;
 }
 
+/// An instance with this version and this metadata `muster-share`.
+inline muster::Endpoint sharing(std::string id, const std::string& version, const std::string& share) {
+  muster::Endpoint endpoint = an_endpoint(std::move(id));
+  endpoint.metadata = {{"version", version}, {"muster-share", share}};
+  return endpoint;
+}
+
 /// `count` instances with the ids i0000, i0001 and so on.
 inline std::vector<muster::Endpoint> endpoints(std::size_t count) {
   std::vector<muster::Endpoint> list;

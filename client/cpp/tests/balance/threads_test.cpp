@@ -58,8 +58,14 @@ thread_local int allocations = 0;
 
 TEST_CASE("a call allocates nothing, even if it ejects its endpoint") {
   Balancer balancer;
-  balancer.update(endpoints(100));
-  (void)balancer.pick({.policy = Policy::consistent_hash});  // allocates its table
+  auto list = endpoints(100);
+  const bool has_split = GENERATE(false, true);
+  if (has_split) {
+    for (Endpoint& one : list)
+      one = one.id < "i0050" ? sharing(one.id, "2", "5 version") : sharing(one.id, "1", "95 others");
+  }
+  balancer.update(list);
+  (void)balancer.pick({.policy = Policy::consistent_hash, .key = "user-7"});  // allocates its table
   const int before = allocations;
   for (const Policy policy :
        {Policy::automatic, Policy::round_robin, Policy::random, Policy::least_active, Policy::adaptive,
