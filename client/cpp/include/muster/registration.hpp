@@ -44,7 +44,7 @@ enum class RegistrationState {
   registered,   ///< The client renews the lease.
   refused,      ///< Final: a node refused the request as wrong.
   replaced,     ///< A later process has taken the id. It may return, unless the error is of the kind `refused`.
-  cancelled,    ///< Final: cancelled by this client, or by another program.
+  cancelled,    ///< By this client, which is final; or by an operator, who can restore it within an hour.
 };
 
 std::string_view to_text(RegistrationState state);
@@ -95,7 +95,8 @@ class Registration {
   /// Sets the status UP: the instance is ready for calls.
   void up() { set_status(Status::up); }
 
-  /// Returns at once. The client sends the status until a node accepts it. It has no effect if the state is final.
+  /// Returns at once. The client sends the status until a node accepts it. A registration that may return keeps it for
+  /// then; on one that has ended it has no effect.
   void set_status(Status status);
 
   RegistrationInfo info() const;

@@ -58,7 +58,7 @@ boost::asio::awaitable<Result<Reply>> Caller::ask(const Question& question, Stop
   if (isolated) co_return expected(std::move(*isolated), question);
   if (!last_denial.empty()) co_return Error(ErrorKind::unavailable, last_denial);
   Error error = unavailable(question, reason);
-  const bool needed = question.only.empty() && question.path != discovery_path;
+  const bool needed = question.only.empty() && question.path != discovery_path && !question.quiet;
   if (needed && !stop.requested() && responses == responses_) log_outage(question.method, error);
   co_return error;
 }
@@ -106,13 +106,13 @@ boost::asio::awaitable<Result<Reply>> Caller::ask_node(std::string node, const Q
   }
   if (!reply) {
     const Error error = failed(node, sent, may_wait ? response->retry_after : "", reply.error().message);
-    if (is_denial(response->status)) co_return denied(error, response->status);
+    if (is_denial(response->status)) co_return denied(question, error, response->status);
     co_return error;
   }
   nodes_.succeeded(node);
   if (reply->isolated) nodes_.failed(node, environment_.now(), "");
   if (reply->status == 403 && !expects(question, *reply)) {  // no quarantine: the token may allow other requests
-    co_return denied(Error(ErrorKind::unavailable, node + ": " + denial(*reply).message), reply->status);
+    co_return denied(question, Error(ErrorKind::unavailable, node + ": " + denial(*reply).message), reply->status);
   }
   if (!responded_.happened()) responded_.happen();
   if (question.path != discovery_path) end_outage(question.method, node);
@@ -135,9 +135,10 @@ boost::asio::awaitable<std::shared_ptr<Stream>> Caller::open(const HttpRequest& 
 }
 
 /// Records that a node has denied access, and logs it at most once a minute. Returns the error with the status.
-Error Caller::denied(Error error, int status) {
+Error Caller::denied(const Question& question, Error error, int status) {
   stats_.last_error = error.message;
-  if (denials_.allows(environment_.now())) environment_.log(error.message + ". The client continues to try");
+  if (!question.quiet && denials_.allows(environment_.now()))
+    environment_.log(error.message + ". The client continues to try");
   error.status = status;
   return error;
 }

@@ -57,6 +57,7 @@ struct Question {
   std::function<bool()> give_up = {};       ///< Called before each attempt but the first. True ends the request.
   std::function<Result<Reply>(const std::string& node, const HttpResponse&)> judge = {};  ///< Replaces `classify`.
   std::function<void(const Error&)> failed = {};  ///< Gets the error of each attempt that fails.
+  bool quiet = false;                             ///< The log says nothing about its failure.
 };
 
 /// Sends a request to one node after another, until one responds. Runs on the client's thread.
@@ -88,7 +89,7 @@ class Caller {
   boost::asio::awaitable<Result<Reply>> ask_node(std::string node, const Question& question, Duration limit,
                                                  Stop& stop);
   Error unavailable(const Question& question, const std::string& reason) const;
-  Error denied(Error error, int status);
+  Error denied(const Question& question, Error error, int status);
   void log_outage(const std::string& method, const Error& error);
   void end_outage(const std::string& method, const std::string& node);
   std::string age_of_lists() const;

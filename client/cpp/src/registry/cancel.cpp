@@ -6,11 +6,17 @@
 namespace muster::registry {
 
 void Keeper::leave(Duration drain) {
+  if (is_out()) {
+    end(RegistrationState::cancelled, nullptr);
+    (*requests_)();
+    wake();
+    return;
+  }
   const Duration now = environment_.now();
-  const Duration end = now + drain + engine_.settings.stop_timeout;
-  if (is_over() || (give_up_at_ && end >= *give_up_at_)) return;
+  const Duration limit = now + drain + engine_.settings.stop_timeout;
+  if (is_over() || (give_up_at_ && limit >= *give_up_at_)) return;
   if (!give_up_at_) failures_ = 0;
-  give_up_at_ = end;
+  give_up_at_ = limit;
   drain_ = drain;
   if (drain > Duration(0)) wanted_ = Status::out_of_service;
   if (acknowledged_ == Status::out_of_service) draining_since_ = now;

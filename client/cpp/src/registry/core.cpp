@@ -145,7 +145,8 @@ Result<std::shared_ptr<Keeper>> Core::add(const NewInstance& instance) {
   if (before == keepers_.end()) {
     Task::start(keeper);
   } else {
-    if (before->second->state() == RegistrationState::replaced) before->second->leave(Duration(0));
+    if (before->second->state() == RegistrationState::replaced || before->second->is_out())
+      before->second->leave(Duration(0));
     before->second->ended().then([keeper] { Task::start(keeper); });  // its cancel may still be under way
   }
   keepers_[key] = keeper;
@@ -155,7 +156,11 @@ Result<std::shared_ptr<Keeper>> Core::add(const NewInstance& instance) {
 
 Result<void> Core::make_room_for_registration() {
   if (keepers_.size() < registrations_max) return {};
-  std::erase_if(keepers_, [](const auto& one) { return one.second->ended().happened(); });
+  std::erase_if(keepers_, [](const auto& one) {
+    if (!one.second->is_out()) return one.second->ended().happened();
+    one.second->leave(Duration(0));
+    return true;
+  });
   if (keepers_.size() < registrations_max) return {};
   return Error(ErrorKind::limit, "a client keeps at most " + std::to_string(registrations_max) +
                                      " registrations; cancel some, or use a second client");
@@ -224,8 +229,8 @@ std::vector<std::shared_ptr<Keeper>> Core::leave(Duration drain) {
   std::vector<std::shared_ptr<Keeper>> leaving;
   for (const auto& [key, keeper] : keepers_) {
     if (keeper->ended().happened()) continue;
+    if (!keeper->is_out()) leaving.push_back(keeper);
     keeper->leave(drain);
-    leaving.push_back(keeper);
   }
   return leaving;
 }

@@ -24,11 +24,6 @@ Result<void> check_lease(Reply& reply) {
                "the response to a registration has no lease.interval_s; check that this is a muster node");
 }
 
-RegistrationState state_after(const Error& refusal) {
-  if (refusal.status == 409) return RegistrationState::replaced;
-  return refusal.status == 410 ? RegistrationState::cancelled : RegistrationState::refused;
-}
-
 bool may_return(const std::string& replacement) {
   return replacement == "registered" || replacement == "left" || replacement == "evicted";
 }
@@ -54,6 +49,10 @@ Keeper::Keeper(Engine& engine, std::string service, const NewInstance& instance,
 boost::asio::awaitable<std::optional<Duration>> Keeper::step() {
   if (waits_ && give_up_at_) end(RegistrationState::cancelled, nullptr);
   if (is_over()) co_return std::nullopt;
+  if (is_out()) {
+    const auto next = co_await await_restore();
+    co_return next;
+  }
   if (cancel_due()) {
     const auto next = co_await cancel();
     co_return next;
@@ -64,6 +63,11 @@ boost::asio::awaitable<std::optional<Duration>> Keeper::step() {
     co_return delay();
   }
   if (requests_->requested()) co_return Duration(0);  // the cancel is due
+  if (accepted_ && replacement_ == "restored") {      // before the client has noticed the cancel
+    const bool returned = co_await return_as_restored();
+    if (!returned) begin_to_await_restore(sent.error());
+    co_return Duration(0);
+  }
   if (sent.error().kind == ErrorKind::refused) {
     if (outlasts(sent.error())) co_return Duration(0);
     co_return std::nullopt;
@@ -118,6 +122,7 @@ boost::asio::awaitable<Result<Reply>> Keeper::ask(Question question) {
   const auto expected = question.problems;
   question.problems = {"unknown-instance", "stale-incarnation", "cancelled", "precondition-failed"};
   question.path = path_ + question.path;
+  question.quiet = current_ == RegistrationState::cancelled;
   question.give_up = [this] { return cancel_due(); };
   // Nodes that hang must leave time to renew at another one. The instance may begin to leave during the request.
   question.deadline = [this, began = environment_.now()] {
@@ -129,6 +134,7 @@ boost::asio::awaitable<Result<Reply>> Keeper::ask(Question question) {
   replacement_.clear();
   if (!reply || reply->status < 400) co_return reply;
   replacement_ = text_of(member(*reply->document, "replacement"));
+  next_incarnation_ = number_of(member(*reply->document, "next_incarnation"));
   if (std::find(expected.begin(), expected.end(), reply->problem) == expected.end()) co_return refusal(*reply);
   co_return reply;
 }
@@ -161,7 +167,7 @@ boost::asio::awaitable<Result<void>> Keeper::register_instance(std::int64_t retu
     accepted(*reply, status);
   } else if (!accepted_) {  // else another process has returned first
     // The wall clock was set back: let the node choose the incarnation.
-    incarnation_ = number_of(member(*reply->document, "next_incarnation"));
+    incarnation_ = next_incarnation_;
   }
   co_return Result<void>();
 }
@@ -175,7 +181,7 @@ void Keeper::accepted(const Reply& reply, Status status) {
   current_ = RegistrationState::registered;
   address_ = text_of(member(*reply.document, "address"));
   acknowledge(status);
-  if (std::exchange(waits_, false) || incarnation_ == 0)
+  if (std::exchange(waits_, false) || returning_ || incarnation_ == 0)
     incarnation_ = number_of(member(*reply.document, "incarnation"));
   ports_.clear();
   for (const char* name : {"port", "secure_port"}) {
@@ -225,10 +231,10 @@ boost::asio::awaitable<Result<void>> Keeper::renew() {
 bool Keeper::outlasts(const Error& refusal) {
   if (accepted_ && may_return(replacement_)) {
     begin_to_wait("a later process has registered the same id");
-  } else if (replacement_ == "cancelled") {
-    end(RegistrationState::cancelled, &refusal);
+  } else if (replacement_ == "cancelled" || (!waits_ && refusal.status == 410)) {
+    begin_to_await_restore(refusal);
   } else {
-    end(waits_ ? RegistrationState::replaced : state_after(refusal), &refusal);
+    end(waits_ || refusal.status == 409 ? RegistrationState::replaced : RegistrationState::refused, &refusal);
   }
   return waits_;
 }
@@ -268,7 +274,7 @@ boost::asio::awaitable<Result<void>> Keeper::ask_for_id() {
     open_at_ = place;
     break;
   }
-  const std::int64_t next = std::max(number_of(member(*reply->document, "next_incarnation")), incarnation_);
+  const std::int64_t next = std::max(next_incarnation_, incarnation_);
   if (open_at_ || places.empty()) result = co_await register_instance(next);
   co_return result;
 }

@@ -35,6 +35,8 @@ class Keeper final : public Task {
 
   /// Starts to drain and to cancel the instance. A second call can only shorten the drain.
   void leave(Duration drain);
+  /// Whether an operator has cancelled it, and it only waits for a restore. Then `leave` ends it without a request.
+  bool is_out() const { return current_ == RegistrationState::cancelled && waits_ && !returning_; }
   /// Returns an error if no node accepted the cancel. Call it when the task has ended.
   Result<void> cancelled() const;
 
@@ -51,10 +53,13 @@ class Keeper final : public Task {
   boost::asio::awaitable<Result<void>> renew();
   boost::asio::awaitable<Result<Reply>> ask(Question question);
   boost::asio::awaitable<std::optional<Duration>> cancel();
+  boost::asio::awaitable<std::optional<Duration>> await_restore();
+  boost::asio::awaitable<bool> return_as_restored();
 
   void accepted(const Reply& reply, Status status);
   bool outlasts(const Error& refusal);
   void begin_to_wait(const std::string& why);
+  void begin_to_await_restore(const Error& refusal);
   bool is_over() const { return is_final(current_) && !waits_; }
   void acknowledge(Status status);
   void renewed_now();
@@ -87,11 +92,14 @@ class Keeper final : public Task {
   Duration next_heartbeat_{0};
   Duration lease_{0};  ///< How long the registry keeps the instance without a heartbeat.
   Duration renewed_at_{0};
-  bool lapsed_ = false;  ///< The log says that the lease has ended.
+  bool lapsed_ = false;  ///< The log says that it is not registered.
   Event settled_;
 
-  bool waits_ = false;                  ///< It is replaced, and may return.
+  bool waits_ = false;                  ///< It is replaced or an operator has cancelled it, and it may return.
   std::string replacement_;             ///< What has become of the process that took the id, by the last response.
+  std::int64_t next_incarnation_ = 0;   ///< The one with which to return, by the last response.
+  Duration restore_until_{0};           ///< Until when an operator can undo the cancel.
+  bool returning_ = false;              ///< It registers at this moment, since an operator has restored it.
   std::optional<Duration> free_since_;  ///< Since when the nodes have said that nobody has the id.
   std::vector<std::uint16_t> ports_;    ///< Those that the node recorded.
   std::optional<Place> open_at_;        ///< The port whose being open let it return.
