@@ -31,6 +31,7 @@ add_library(muster_client_registry OBJECT
   poller.cpp
   registration.cpp
   reply.cpp
+  reporter.cpp
   restore.cpp
   selection.cpp
   service.cpp

@@ -47,10 +47,11 @@ struct Checker::Attempts {
   std::set<std::string> silent;  ///< The ids of the endpoints that have not accepted a connection.
 };
 
-Checker::Checker(Engine& engine, std::function<Fronts()> fronts)
-    : Task(engine.loop, engine.environment), engine_(engine), fronts_(std::move(fronts)) {}
+Checker::Checker(Engine& engine, std::function<Fronts()> fronts, std::function<void()> tick)
+    : Task(engine.loop, engine.environment), engine_(engine), fronts_(std::move(fronts)), tick_(std::move(tick)) {}
 
 boost::asio::awaitable<std::optional<Duration>> Checker::step() {
+  if (tick_) tick_();
   for (const auto& front : fronts_()) {
     std::set<std::string> ejected;
     for (const auto& selection : front->selections()) {

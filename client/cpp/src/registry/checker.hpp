@@ -18,8 +18,8 @@ class Checker final : public Task {
  public:
   using Fronts = std::vector<std::shared_ptr<Front>>;
 
-  /// `fronts` returns the services of the client.
-  Checker(Engine& engine, std::function<Fronts()> fronts);
+  /// `fronts` returns the services of the client. `tick` is called before each step, a second after the last.
+  Checker(Engine& engine, std::function<Fronts()> fronts, std::function<void()> tick = {});
 
   boost::asio::awaitable<std::optional<Duration>> step() override;
 
@@ -38,6 +38,7 @@ class Checker final : public Task {
 
   Engine& engine_;
   const std::function<Fronts()> fronts_;
+  const std::function<void()> tick_;
   std::uint64_t ejections_ = 0;
   std::map<std::string, std::set<std::string>> ejected_;   ///< By service.
   std::map<std::string, std::set<std::string>> reported_;  ///< What the log says.

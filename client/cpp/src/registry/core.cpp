@@ -183,7 +183,7 @@ Result<std::shared_ptr<Front>> Core::front(const std::string& service) {
   finders_[service] = finder;
   Task::start(finder);
   if (!checker_) {
-    checker_ = std::make_shared<Checker>(engine_, [this] { return fronts(); });
+    checker_ = std::make_shared<Checker>(engine_, [this] { return fronts(); }, [this] { reporter_.look(fronts()); });
     Task::start(checker_);
   }
   watch();
@@ -301,6 +301,7 @@ void Core::stop_tasks() {
   handler_check_.cancel();
   discovery_->stop();
   if (checker_) checker_->stop();
+  reporter_.stop();
   watch_soon_.cancel();
   if (watcher_) watcher_->stop();
   for (const auto& one : finders_) one.second->stop();

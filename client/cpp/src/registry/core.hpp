@@ -17,6 +17,7 @@
 #include "client/cpp/src/registry/discovery.hpp"
 #include "client/cpp/src/registry/finder.hpp"
 #include "client/cpp/src/registry/keeper.hpp"
+#include "client/cpp/src/registry/reporter.hpp"
 #include "client/cpp/src/registry/watcher.hpp"
 
 namespace muster::registry {
@@ -98,6 +99,7 @@ class Core : public std::enable_shared_from_this<Core> {
   std::shared_ptr<Discovery> discovery_;
   std::map<Key, std::shared_ptr<Keeper>> keepers_;
   std::map<std::string, std::shared_ptr<Finder>> finders_;
+  Reporter reporter_{engine_};
   std::shared_ptr<Checker> checker_;  ///< Null before the first service.
   std::shared_ptr<Watcher> watcher_;  ///< Null before the first stream.
   boost::asio::steady_timer watch_soon_;

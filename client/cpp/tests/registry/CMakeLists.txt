@@ -11,6 +11,7 @@ muster_test_program(client_registry_test TEST client.cpp.registry LABELS unit th
     http_test.cpp
     lifetime_test.cpp
     lost_test.cpp
+    reporter_test.cpp
     restore_test.cpp
     rules_test.cpp
     schedule_test.cpp
