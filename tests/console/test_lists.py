@@ -54,6 +54,22 @@ class Searching(ConsoleTest):
         self.assertEqual((len(rows), len({one["id"] for one in rows})), (113, 113))
         self.assertEqual(self.node.put(path_of("web", "w999"), rows[1]).status, 200)  # a row can be sent back
 
+    def test_an_address_comes_before_a_value_that_equals_it_and_the_end_of_a_value_is_not_exact(self) -> None:
+        register(self.node, "web", "a", address="10.9.1.10", metadata={"args": "shard=42"}, status="DOWN")
+        register(self.node, "web", "b", address="10.9.2.1", metadata={"peer": "10.9.1.1"}, status="DOWN")
+        register(self.node, "web", "c", address="10.9.1.1", metadata={"args": "x=42", "shard": "42"})
+        tab = self.open("#/instances?q=10.9.1.1", "2 exact matches come first.")
+        self.assertEqual([row.split()[2:6] for row in rows_of(tab)], [
+            ["c", "Exact", "match:", "10.9.1.1"], ["b", "Exact", "match:", "peer=10.9.1.1"],
+            ["a", "Partial", "match:", "10.9.1.10"]])
+        tab.go("#/instances?q=42", "1 exact match comes first.", "Exact match: shard=42",
+               "Partial match: args=shard=42")
+        pages, after = [], ""
+        while after is not None:
+            page = done(self.node.get(f"/v1/instances?q=10.9.1.1&order=match&limit=1&after={after}")).json()
+            pages, after = pages + [one["id"] for one in page["instances"]], page["next"]
+        self.assertEqual(pages, ["c", "b", "a"])
+
     def test_a_match_in_long_metadata_is_shown_as_text(self) -> None:
         padding = {f"a{number:02}": "x" * 200 for number in range(25)}
         register(self.node, "web", "long", metadata={**padding, "z": "y" * 150 + "<b>(needle)"})
@@ -82,6 +98,32 @@ class Searching(ConsoleTest):
         tab.click("Show all")
         tab.sees("200 hosts.")
         self.assertEqual(tab.value("Filter the hosts"), "")
+
+
+class Overview(ConsoleTest):
+    def test_stopped_services_are_not_out(self) -> None:
+        for number in range(9):
+            register(self.node, f"job{number}", "a")
+            done(self.node.delete(path_of(f"job{number}", "a")))
+        tab = self.open("", "9 services are stopped")
+        for number in range(4):
+            register(self.node, f"db{number}", "a", status="DOWN")
+        tab.sees("2 more services are out", "9 services are stopped", absent=["with an outage"])
+        self.assertRegex(tab.text(), r"It has been out for \d+s, since")
+        self.assertEqual(tab.barriers(), [])
+        tab.click("6 more stopped")
+        tab.sees("job0", "job8", absent=["db0"])
+
+    def test_a_list_that_is_cut_short_leads_to_the_rest(self) -> None:
+        for number in range(8):
+            register(self.node, f"spare{number}", "a", **RESERVE)
+            register(self.node, f"loop{number}", "steady")
+            for status in ("UP", "DOWN") * 3 + ("UP",):
+                register(self.node, f"loop{number}", "a", status=status)
+        tab = self.open("", "Also flapping: ", *(f"loop{number}" for number in range(8)))
+        self.assertEqual(tab.barriers(), [])
+        tab.click("2 more on reserve")
+        tab.sees("spare0", "spare7", absent=["loop0"])
 
 
 class Reserves(ConsoleTest):

@@ -50,6 +50,10 @@ SUMMARIES = {
          *outage(4600, 4600, "drained")], [],
         [f"! outage s: it was out 9 times, for 3m in all, because its instances failed or were evicted; {NOBODY}",
          "! outage s: it was out for less than a second, because its instances were drained or out of service"]),
+    "a restart is routine if it is over within a second": (
+        [*outage(0, 0, "starting"), *outage(0, 2, "starting", service="t")], [],
+        [f"! outage t: it was out for 2s, because its instances were starting; {NOBODY}",
+         "outage s: it was out for less than a second, because its instances were starting"]),
     "a hang": (
         outage(0, 240, "no_response"), [],
         [("! outage s: it was out for 4m, because its instances did not respond; callers still got the silent "
@@ -107,8 +111,10 @@ SUMMARIES = {
         [event(0, "a", "changed", "UP", "DOWN"), began(0, "reported_down"), leaves(3, "a", "DOWN"),
          repeated(3, 0, "deregistered"), began(0, "drained", service="t"), ended(90, 0, "retired"),
          ended(90, 0, "retired", service="t")], [],
-        [f"stopped s: it was stopped for 1m30s, {LEFT}; no instance returned, and it was retired",
-         "deregistered s: a"]),
+        [f"stopped s: it was stopped for 1m30s, {LEFT}; no instance returned, and it was retired"]),
+    "the end of a job is one line, but an earlier deregistration keeps its own": (
+        [leaves(0, "a"), leaves(900, "b"), began(900, "deregistered")], [],
+        ["deregistered s: a", f"stopped s: it has been stopped for 11h45m, {LEFT}"]),
     "a service that has deregistered is stopped, and not out": (
         [*outage(0, 20, "deregistered"), *outage(60, 100, "deregistered"), began(0, "deregistered", service="t")], [],
         [f"stopped s: it was stopped 2 times, for 1m in all, {LEFT}",
