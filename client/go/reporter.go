@@ -3,9 +3,8 @@ package muster
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
+	"crypto/rand"
 	"encoding/json"
-	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -19,7 +18,6 @@ const (
 	reportGap         = time.Second // at least, between two requests
 	reportPause       = time.Minute // after a node has said that it takes no reports from this client
 	servicesPerReport = 100
-	callerBytesMax    = 128
 )
 
 // reporter tells the nodes what the balancers observe. It has a goroutine only while there is something to tell. Safe
@@ -27,7 +25,7 @@ const (
 type reporter struct {
 	caller *caller
 	clock  clock
-	id     string
+	id     string                          // not ClientID, which several processes may have in common
 	start  func(run func(context.Context)) // runs a goroutine, unless the client has stopped
 	wake   chan struct{}
 
@@ -39,11 +37,7 @@ type reporter struct {
 }
 
 func newReporter(c *Client) *reporter {
-	id := c.config.ClientID
-	if len(id) > callerBytesMax {
-		id = fmt.Sprintf("%x", sha256.Sum256([]byte(id)))
-	}
-	return &reporter{caller: c.caller, clock: c.clock, id: id, start: c.startUnlessStopped, wake: make(chan struct{}, 1), due: map[*balancer]time.Duration{}}
+	return &reporter{caller: c.caller, clock: c.clock, id: rand.Text(), start: c.startUnlessStopped, wake: make(chan struct{}, 1), due: map[*balancer]time.Duration{}}
 }
 
 // expect makes the report of a balancer due within this time.

@@ -25,7 +25,7 @@ func newReporting(t *testing.T) *reporting {
 	r := &reporting{t: t, status: http.StatusNoContent}
 	logged := func(c *Config) { c.Logf = func(format string, _ ...any) { r.log = append(r.log, format) } }
 	r.Client, r.clock, _ = testClient(t, logged, func(one asked) (int, string, map[string]string) {
-		equal(t, "request", []any{one.method, one.path, one.body["caller"]}, []any{"POST", "/v1/reports", "test"})
+		equal(t, "request", []any{one.method, one.path, one.body["caller"]}, []any{"POST", "/v1/reports", r.reporter.id})
 		services, _ := json.Marshal(one.body["services"])
 		r.sent = append(r.sent, fmt.Sprint(r.clock.now(), " ", strings.ReplaceAll(string(services), `"`, "")))
 		return r.status, "", nil
@@ -76,6 +76,11 @@ func TestNothingToReport(t *testing.T) {
 		b.report("a", outcome)
 	}
 	equal(t, "goroutines and reports", []any{r.starts, r.pass(time.Minute)}, "[0 []]")
+}
+
+// Goal: the nodes can tell callers apart. Method: two clients with the same ClientID.
+func TestCallersHaveTheirOwnNames(t *testing.T) {
+	equal(t, "the same name", newReporting(t).reporter.id == newReporting(t).reporter.id, false)
 }
 
 // Goal: an ejection is reported at once, repeated while it is in doubt, and withdrawn. Method: two ejections of 10 s; a

@@ -92,14 +92,14 @@ Result<void> check_times(const Settings& settings) {
   return {};
 }
 
+}  // namespace
+
 std::string random_id() {
   std::random_device device;
   std::string bits;
   for (int word = 0; word < 4; ++word) bits += std::to_string(device()) + " ";
   return sha256(bits).substr(0, 32);
 }
-
-}  // namespace
 
 Result<Settings> complete(Settings settings) {
   if (auto done = complete_nodes(settings.nodes); !done) return done.error();

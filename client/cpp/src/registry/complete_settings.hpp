@@ -5,6 +5,9 @@
 
 namespace muster::registry {
 
+/// Returns 128 random bits as hex digits.
+std::string random_id();
+
 /// Returns the settings with all defaults, and with nodes in the form in which URLs are compared.
 Result<Settings> complete(Settings settings);
 

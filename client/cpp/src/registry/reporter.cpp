@@ -6,8 +6,8 @@
 #include <ranges>
 #include <utility>
 
-#include "client/cpp/src/balance/consistent_hash.hpp"
 #include "client/cpp/src/balance/tally.hpp"
+#include "client/cpp/src/registry/complete_settings.hpp"
 
 namespace muster::registry {
 
@@ -17,14 +17,9 @@ constexpr std::chrono::seconds report_period(5);
 constexpr std::chrono::minutes report_pause(1);  // after a node has said that it takes no reports from this client
 
 // What a node accepts.
-constexpr std::size_t caller_bytes_max = 128;
 constexpr std::size_t services_per_report = 100;
 constexpr std::ptrdiff_t ejected_per_report = 100;
 constexpr std::uint64_t reported_calls_max = 1'000'000'000;
-
-std::string caller_of(const std::string& client_id) {
-  return client_id.size() <= caller_bytes_max ? client_id : std::to_string(detail::hash_of_id(client_id));
-}
 
 Json document_of(const std::string& service, const Observations& observed) {
   Json report = {{"service", service}, {"ejected", Json::array()}};
@@ -64,7 +59,7 @@ class Reporter::Delivery final : public Task {
   Duration pause_end_{0};
 };
 
-Reporter::Reporter(Engine& engine) : engine_(engine), caller_(caller_of(engine.settings.client_id)) {}
+Reporter::Reporter(Engine& engine) : engine_(engine), caller_(random_id()) {}
 
 void Reporter::look(const std::vector<std::shared_ptr<Front>>& fronts) {
   const Duration now = engine_.environment.now();

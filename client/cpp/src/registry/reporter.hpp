@@ -41,7 +41,7 @@ class Reporter {
   Json take_report(const std::string& service, Duration now);
 
   Engine& engine_;
-  const std::string caller_;
+  const std::string caller_;                ///< Not `client_id`, which several processes may have in common.
   std::map<std::string, Pending> pending_;  ///< By service.
   std::shared_ptr<Delivery> delivery_;      ///< The last one, or null.
 };

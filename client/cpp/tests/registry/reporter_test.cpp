@@ -48,7 +48,7 @@ struct Reporting {
       for (const HttpRequest& request : std::exchange(world.requests, {})) {
         const Json body = Json::parse(*request.body);
         CHECK(request.method + " " + request.node + request.path == "POST http://a:1/v1/reports");
-        CHECK(body.at("caller") == "client-12");
+        callers.insert(body.at("caller").get<std::string>());
         std::string services = body.at("services").dump();
         std::erase(services, '"');
         reports[static_cast<int>((world.now - 1h) / 1s)] = services;
@@ -58,6 +58,7 @@ struct Reporting {
   }
 
   int status = 204;
+  std::set<std::string> callers;
   World world{two_nodes(), [this](const HttpRequest&) { return response(status, ""); }};
   std::vector<std::shared_ptr<Front>> fronts;
   Reporter reporter{world.engine};
@@ -84,6 +85,17 @@ TEST_CASE("an ejection is reported at once, repeated while it is in doubt, and w
   balancer.report("b", Outcome::success, Time(client.world.now));
   // With its jitter, the ejection of "a" is in doubt until 18 to 22 s.
   CHECK(client.run(10min) == Reports{{18, "[{ejected:[a],service:s}]"}, {23, "[{ejected:[],service:s}]"}});
+}
+
+TEST_CASE("each client keeps a name of its own in reports, although they have the same client_id") {
+  Reporting one;
+  Reporting other;
+  for (Reporting* client : {&one, &other}) {
+    client->eject(client->service("s", false), "a");
+    CHECK(client->run(6s).size() == 2);
+    CHECK(client->callers.size() == 1);
+  }
+  CHECK(one.callers != other.callers);
 }
 
 TEST_CASE("the attempts at each group of a split are reported once") {
