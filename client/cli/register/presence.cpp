@@ -62,6 +62,7 @@ std::chrono::milliseconds Presence::update() {
     return pause_while_steady;
   }
   replaced_ = false;
+  lost_ = false;  // an operator has restored it
   moved_since_.reset();
   announce(info);
   if (leaving()) return pause_while_changing;
@@ -213,7 +214,8 @@ void Presence::announce(const RegistrationInfo& info) {
 void Presence::leave() {
   claim_.release();  // a successor that shares the port may take over now
   drain_end_ = Clock::now();
-  if (replaced_) cancel();  // it must not return while the program stops
+  if (replaced_) cancel();           // it must not return while the program stops
+  if (lost_) registration_.reset();  // nor after a restore
   if (!registration_ || lost_ || !registration_->info().acknowledged || options_.settings.drain.count() == 0) return;
   registration_->set_status(Status::out_of_service);
   drain_end_ = Clock::now() + options_.settings.drain + wait_for_out_of_service;
