@@ -106,7 +106,8 @@ class Reports(WithOrders):
         self.report(agent, "a", False, 3)
         self.soon(lambda: self.assertTrue(node.asked("POST", "^/v1/reports$")), "a report")
         self.some_polls(agent)
-        self.assertEqual((agent.ask("stats")["failures"], agent.log), (0, []))
+        warnings = [line for line in agent.log if "ejected from orders" not in line]  # C++ logs the ejection itself
+        self.assertEqual((agent.ask("stats")["failures"], warnings), (0, []))
 
 
 class Restoring(Scenario):
