@@ -15,7 +15,7 @@ import durable_writes as writes
 import faulty_disk
 import musterd
 from disk_nodes import crash_and_restart, on_own_disks
-from durable_writes import ALL, DEREGISTRATIONS, OVERRIDES, REGISTRATIONS, RETIREMENTS, done
+from durable_writes import ALL, DEREGISTRATIONS, OVERRIDES, REGISTRATIONS, RETIREMENTS, SPLITS, done
 from musterd import eventually
 from stopwatch import Stopwatch
 
@@ -144,14 +144,14 @@ class BadDisk:
         self.check_after_a_crash(ALL)  # the node has stored the overrides by itself
 
     def check_not_stored(self, write, reply, seconds):
-        if write in (*OVERRIDES, *RETIREMENTS):
+        if write in (*OVERRIDES, *RETIREMENTS, *SPLITS):
             self.assertLess(reply.status, 300, reply)
             self.assertIn(writes.WARNING, reply.headers.get("muster-warning", ""))
             self.assertLess(seconds, WARNING_S + BUSY_S)
         else:
             self.assertEqual(reply.status // 100, 5, reply)
             self.assertLess(seconds, REFUSAL_S + BUSY_S)
-        if write in (*OVERRIDES, *RETIREMENTS, *DEREGISTRATIONS):
+        if write in (*OVERRIDES, *RETIREMENTS, *SPLITS, *DEREGISTRATIONS):
             self.assertTrue(write.shows(self.node), "it has not taken effect")
 
     def test_a_single_node_says_what_is_not_stored(self):

@@ -17,6 +17,11 @@ using core::FactKind;
 using core::key_of_fact;
 
 struct NodeWithFacts {
+  static core::Settings settings() {
+    core::Settings out;
+    out.origin = {1, 1};
+    return out;
+  }
   void put(FactKind kind, const std::string& name, std::optional<std::string> value = "") {
     result = node.handle(core::Request{1, nullptr, core::PutFact{key_of_fact(kind, name), std::move(value)}}, now)
                  .replies.at(0)
@@ -33,7 +38,7 @@ struct NodeWithFacts {
   bool has(FactKind kind, const std::string& name) const { return node.fact(key_of_fact(kind, name)).has_value(); }
 
   core::Now now{core::Monotonic{0}, 1'800'000'000'000};
-  core::Node node{{.origin = {1, 1}}, now, 1};
+  core::Node node{settings(), now, 1};
   core::Result result = core::Result::ok;
 };
 

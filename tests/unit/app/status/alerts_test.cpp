@@ -15,11 +15,16 @@ using peer::RetiredKind;
 struct RetiringNode {
   static constexpr core::Now now{core::Monotonic{0}, 10'000};
 
+  static core::Settings settings() {
+    core::Settings out;
+    out.origin = {1, 1};
+    return out;
+  }
   void retire(RetiredKind kind, const std::string& name, core::WallMs at_ms) {
     node.handle(core::Request{1, nullptr, Retirements::command_for(kind, name, at_ms)}, now);
   }
 
-  core::Node node{{.origin = {1, 1}}, now, 1};
+  core::Node node{settings(), now, 1};
   const Retirements retirements{node};
 };
 
