@@ -18,6 +18,7 @@ add_executable(muster_cli
   change/enable.cpp
   change/host_drains.cpp
   change/preservation.cpp
+  change/restore.cpp
   change/retire.cpp
   change/stop_waiting.cpp
   change/undrain.cpp
@@ -54,6 +55,7 @@ add_executable(muster_cli
   show/nodes.cpp
   show/overdue_hosts.cpp
   show/refusals.cpp
+  show/releases.cpp
   show/run_with_input.cpp
   show/states.cpp
   show/status.cpp
@@ -65,6 +67,11 @@ add_executable(muster_cli
   show/watched_service.cpp
   show/why.cpp
   snapshot_save.cpp
+  split/consequences.cpp
+  split/shares.cpp
+  split/split.cpp
+  split/verdict.cpp
+  split/words.cpp
   terminal_text.cpp
   times.cpp
   variables.cpp

@@ -47,6 +47,8 @@ bool check_option(const Command& command, const std::vector<Parameter>& paramete
 void check_words(const Command& command, const std::vector<Parameter>& parameters,
                  const std::vector<std::string>& words) {
   auto places = std::ranges::count_if(parameters, [](const Parameter& one) { return !one.is_option(); });
+  const bool has_list =
+      std::ranges::any_of(parameters, [](const Parameter& one) { return !one.is_option() && one.repeats; });
   bool options_ended = false;
   for (std::size_t at = 0; at < words.size(); ++at) {
     const std::string& word = words[at];
@@ -55,7 +57,7 @@ void check_words(const Command& command, const std::vector<Parameter>& parameter
       options_ended = true;
     } else if (is_option) {
       if (check_option(command, parameters, words, at)) ++at;
-    } else if (--places < 0) {
+    } else if (--places < 0 && !has_list) {
       throw usage_failure(command,
                           "\"" + word + "\" was not expected; " +
                               (command.takes_program ? "put -- before a COMMAND" : "a value with spaces needs quotes"));
@@ -124,6 +126,7 @@ Arguments parse_arguments(const Command& command, std::vector<std::string> words
     CLI::Option* const option = is_flag ? app.add_flag(parameter.name) : app.add_option(parameter.name);
     option->required(parameter.required);
     if (parameter.repeats) option->take_all();
+    if (parameter.repeats && !parameter.is_option()) option->expected(-1);
   }
   std::ranges::reverse(words);
   try {

@@ -4,6 +4,7 @@
 #include "client/cli/register/register.hpp"
 #include "client/cli/show/commands.hpp"
 #include "client/cli/snapshot_save.hpp"
+#include "client/cli/split/split.hpp"
 
 namespace muster::cli {
 
@@ -24,9 +25,11 @@ const std::vector<Command>& commands() {
                                         undrain_command(),
                                         enable_command(),
                                         weight_command(),
+                                        split_command(),
                                         register_command(),
                                         apply_command(),
                                         cancel_command(),
+                                        restore_command(),
                                         retire_command(),
                                         preservation_list_command(),
                                         preservation_release_command(),

@@ -93,6 +93,10 @@ std::int64_t Document::number() const {
   return registry::number_of(*value_);
 }
 
+double Document::real() const {
+  return value_->is_number() ? value_->get<double>() : 0;
+}
+
 std::vector<Document> Document::items() const {
   std::vector<Document> out;
   if (!value_->is_array()) return out;

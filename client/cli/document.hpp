@@ -37,6 +37,8 @@ class Document {
   /// A string or a number. `otherwise` replaces anything else, and an empty string.
   std::string text(std::string_view otherwise = "") const;
   std::int64_t number() const;
+  /// A number that may have decimals.
+  double real() const;
   std::vector<Document> items() const;
   Members members() const;
 

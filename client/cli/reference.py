@@ -20,6 +20,7 @@ COMMANDS_BY_ROLES = {
     "`read`, and `register` for the services": ["apply"],
     "`read`, and either `operate` or `register` for the service": ["weight", "cancel"],
     "`read` and `operate`": ["drain", "undrain", "enable", "preservation release", "snapshot save"],
+    "`read`, and for a change `operate` for the service": ["split", "restore"],
     "`operate`": ["retire", "stop-waiting"],
 }
 FILTERS = ("--address", "--host", "--zone", "--status", "--meta", "--renews-at", "--drained")

@@ -6,6 +6,7 @@
 #include "client/cli/register/port.hpp"
 #include "client/cli/selection.hpp"
 #include "client/cli/service_names.hpp"
+#include "client/cli/split/instances.hpp"
 #include "client/cli/times.hpp"
 #include "client/cli/wording.hpp"
 
@@ -106,10 +107,13 @@ bool has_crashed(const Document& instance) {
 
 std::string reason_of(const Document& instance) {
   std::vector<std::string> reasons;
+  if (is_out_by_split(instance)) reasons.push_back(no_share_text(instance));
   for (const Document& why : instance["why"].items()) {
+    if (why["cause"].is("split")) continue;
     // The nodes call the lease of a crashed instance late before any heartbeat is due.
     if (!instance["unreachable"] || !why["cause"].is("late")) reasons.push_back(reason_text(instance, why));
   }
+  if (has_no_share(instance) && !is_out_by_split(instance)) reasons.push_back(no_share_text(instance));
   const bool in_doubt = instance["status"].is("UP") && !instance["lease"]["state"].is("ok");
   return joined({joined(reasons, "; "), in_doubt ? "callers still get it" : ""}, "; ");
 }

@@ -6,6 +6,7 @@
 #include "client/cli/output.hpp"
 #include "client/cli/sentences.hpp"
 #include "client/cli/service_names.hpp"
+#include "client/cli/split/instances.hpp"
 #include "client/cli/terminal_text.hpp"
 #include "client/cli/wording.hpp"
 
@@ -103,7 +104,17 @@ void nothing_selected(Session& session, const Arguments& arguments, std::vector<
 }
 
 std::string state_before(const Document& instance) {
-  return instance["override"] ? override_text(instance["override"]) : instance["status"].text("-");
+  return instance["override"] ? override_text(instance["override"])
+                              : instance["status"].text("-") + (is_out_by_split(instance) ? " (split)" : "");
+}
+
+void note_split_instances(const std::vector<Document>& instances) {
+  std::vector<std::string> names;
+  for (const Document& instance : instances)
+    if (has_no_share(instance)) names.push_back(name_of(instance));
+  if (names.empty()) return;
+  note("these stay out of service, since a split gives their version no calls: " + first_of(names) +
+       "; `muster split` shows and changes it");
 }
 
 void run_batch(Session& session, const Arguments& arguments, const Batch& batch) {

@@ -30,6 +30,9 @@ struct Batch {
 /// The status override of an instance, or else its status.
 std::string state_before(const Document& instance);
 
+/// Names those of these instances that a split keeps out of service, whatever the command has ended.
+void note_split_instances(const std::vector<Document>& instances);
+
 /// Writes one instance after another, unless it is a dry run, and prints the result of each. Stops when no node
 /// responds or access is denied. Throws a Failure afterwards if a write failed, or only an isolated node has it.
 void run_batch(Session& session, const Arguments& arguments, const Batch& batch);

@@ -12,8 +12,8 @@ namespace {
 
 constexpr const char* after_a_cancel =
     "An application that still runs stays out until it restarts if it uses muster's clients or `muster register`. A "
-    "Eureka "
-    "client registers again. To take a running instance out and back, drain it.";
+    "Eureka client registers again. To take a running instance out and back, drain it.";
+constexpr const char* undo_of_a_cancel = "For an hour, `muster restore SERVICE ID` undoes a deregistration.";
 
 std::string refusal_to_cancel(Session& session, const Document& instance) {
   if (!instance["status"].is("UP")) return "";
@@ -70,6 +70,7 @@ int run_cancel(const Arguments& arguments) {
              .before = state_before});
   if (blind) note("warning: without the role read, it was not checked whether another instance is UP");
   if (instance["status"].is("UP")) note(after_a_cancel);
+  if (!arguments.has("--dry-run")) note(undo_of_a_cancel);
   return exit_done;
 }
 
@@ -78,7 +79,7 @@ int run_cancel(const Arguments& arguments) {
 Command cancel_command() {
   return {.name = "cancel",
           .summary = "Deregister a dead instance at once",
-          .description = after_a_cancel,
+          .description = joined({after_a_cancel, undo_of_a_cancel}, " "),
           .parameters = {{.name = "SERVICE", .help = "The service", .required = true},
                          {.name = "ID", .help = "The id of the instance", .required = true},
                          {.name = "--force", .help = "Deregister even the last instance of a service that is UP"},

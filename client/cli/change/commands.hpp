@@ -12,6 +12,7 @@ Command retire_command();
 Command stop_waiting_command();
 Command weight_command();
 Command cancel_command();
+Command restore_command();
 Command apply_command();
 Command preservation_list_command();
 Command preservation_release_command();

@@ -3,6 +3,7 @@
 #include "client/cli/change/batch.hpp"
 #include "client/cli/change/commands.hpp"
 #include "client/cli/sentences.hpp"
+#include "client/cli/split/instances.hpp"
 #include "client/cli/terminal_text.hpp"
 
 namespace muster::cli {
@@ -14,8 +15,14 @@ bool is_only_idle(const Document& instance) {
          instance["reported_status"].is("UP");
 }
 
+/// Whether it is out of service for a reason that this command cannot end.
+bool is_beyond_enable(const Document& instance) {
+  return is_only_idle(instance) || (is_out_by_split(instance) && !is_disabled(instance));
+}
+
 /// Explains why an instance that the caller has named gets no calls, although nothing has disabled it.
 void note_unchanged(const Document& instance) {
+  if (is_out_by_split(instance)) return;  // note_split_instances tells
   if (is_only_idle(instance)) {
     note(name_of(instance) + " is an idle reserve, and stays so while a preferred instance of its service works");
   } else if (!instance["status"].is("UP")) {
@@ -34,9 +41,9 @@ int run_enable(const Arguments& arguments) {
   const std::vector<Document> selected = select_for_write(session, arguments).instances;
   if (selected.empty()) nothing_selected(session, arguments);
   for (const Document& one : selected) {
-    if (!one["status"].is("OUT_OF_SERVICE") || is_only_idle(one)) {
+    if (!one["status"].is("OUT_OF_SERVICE") || is_beyond_enable(one)) {
       if (arguments.has("ID")) note_unchanged(one);
-      if (is_only_idle(one)) batch.kept.push_back(one);
+      if (is_beyond_enable(one)) batch.kept.push_back(one);
       const bool is_enabled =
           !one["override"] || (one["reported_status"].is("OUT_OF_SERVICE") && one["status"].is("UP"));
       if (arguments.has("ID") && is_enabled) batch.as_wanted.push_back(one);
@@ -53,7 +60,8 @@ int run_enable(const Arguments& arguments) {
     (is_meant ? batch.instances : batch.kept).push_back(one);
   }
   run_batch(session, arguments, batch);
-  if (!std::ranges::all_of(batch.kept, is_only_idle))
+  note_split_instances(selected);
+  if (!std::ranges::all_of(batch.kept, is_beyond_enable))
     note("`muster enable SERVICE ID` also ends your own drain, and a status that was set through another API");
   return exit_done;
 }

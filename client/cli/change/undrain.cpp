@@ -234,6 +234,7 @@ int run_undrain(const Arguments& arguments) {
   if (!mismatch.empty()) throw Failure(exit_failed, "at this node, " + mismatch);
   report_ended_owners(rows, choice, arguments, unchanged);
   report_still_out(rows);
+  note_split_instances(rows);
   if (const auto others = drained_by_others(rows, choice, unchanged); !others.empty()) {
     const std::string text = "these stay drained by others: " + first_of(others) +
                              "; --all ends their drains too, and --owner NAME those of one";

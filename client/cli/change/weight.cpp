@@ -6,6 +6,7 @@
 #include "client/cli/change/batch.hpp"
 #include "client/cli/change/commands.hpp"
 #include "client/cli/service_names.hpp"
+#include "client/cli/split/instances.hpp"
 #include "client/cli/terminal_text.hpp"
 #include "client/cli/wording.hpp"
 
@@ -45,7 +46,7 @@ bool is_zero_weight(const std::string& weight) {
 }
 
 bool gets_calls(const Document& instance) {
-  return instance["status"].is("UP") && !is_zero_weight(instance["metadata"]["weight"].text());
+  return instance["status"].is("UP") && !is_zero_weight(own_weight(instance));
 }
 
 /// Returns the services in which no instance that is UP would keep a weight above 0.
@@ -55,7 +56,7 @@ std::vector<std::string> services_left_weightless(Session& session, const Argume
   std::set<std::string> served;
   for (const Document& one : selected.instances) {
     const Document change = one["metadata_overrides"]["weight"];
-    const std::string registered = (change ? change["registered"] : one["metadata"]["weight"]).text();
+    const std::string registered = change ? change["registered"].text() : own_weight(one);
     if (!is_zero_weight(arguments.has("N") ? arguments.text("N") : registered)) {
       if (one["status"].is("UP")) served.insert(one["service"].text());
     } else if (gets_calls(one)) {
@@ -94,15 +95,14 @@ int run_weight(const Arguments& typed) {
     Admin& admin = session.admin();
     return weight ? admin.set_weight(service, id, static_cast<int>(*weight)) : admin.reset_weight(service, id);
   };
-  run_batch(
-      session, arguments,
-      {.participle = weight ? "set to weight " + std::to_string(*weight) : "reset to the registered weight",
-       .instances = selected.instances,
-       .refusal = emptied.empty() ? ""
-                                  : "this would leave no instance UP with a weight above 0 in " + emptied +
-                                        "; nothing was changed. Add --force to do it all the same",
-       .write = write,
-       .before = [](const Document& instance) { return "weight " + instance["metadata"]["weight"].text("100"); }});
+  run_batch(session, arguments,
+            {.participle = weight ? "set to weight " + std::to_string(*weight) : "reset to the registered weight",
+             .instances = selected.instances,
+             .refusal = emptied.empty() ? ""
+                                        : "this would leave no instance UP with a weight above 0 in " + emptied +
+                                              "; nothing was changed. Add --force to do it all the same",
+             .write = write,
+             .before = [](const Document& instance) { return "weight " + own_weight(instance); }});
   if (weight > 0) note("Eureka callers ignore weights by default, apart from 0");
   return exit_done;
 }
@@ -114,7 +114,8 @@ Command weight_command() {
           .summary = "Change the share of calls that instances get",
           .description =
               "The weight holds until --reset, or until the instance is removed. The weight 0 stops the calls "
-              "while another instance can take them. Eureka callers ignore other weights by default.",
+              "while another instance can take them. Eureka callers ignore other weights by default. While the service "
+              "has a split, a weight counts within the instance's version.",
           .parameters = with_selection(
               {{.name = "N", .help = "The weight, from 0 to 10000; 100 is usual"},
                {.name = "--reset", .help = "Instead of N: go back to the registered weight"},

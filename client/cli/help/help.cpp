@@ -61,7 +61,8 @@ std::string synopsis_of(const Command& command) {
   std::vector<std::string> words{"muster", command.name};
   for (const Parameter& parameter : command.parameters) {
     if (parameter.required) words.push_back(term_of(parameter));
-    if (!parameter.required && !parameter.is_option()) words.push_back("[" + parameter.name + "]");
+    if (!parameter.required && !parameter.is_option())
+      words.push_back("[" + parameter.name + (parameter.repeats ? "...]" : "]"));
   }
   words.emplace_back(command.takes_program ? "[OPTIONS] [-- COMMAND...]" : "[OPTIONS]");
   return joined(words, " ");

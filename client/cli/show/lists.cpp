@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <map>
 
 #include "client/cli/absent_overrides.hpp"
 #include "client/cli/output.hpp"
@@ -7,7 +8,10 @@
 #include "client/cli/service_names.hpp"
 #include "client/cli/service_rows.hpp"
 #include "client/cli/show/commands.hpp"
+#include "client/cli/show/releases.hpp"
 #include "client/cli/show/states.hpp"
+#include "client/cli/split/instances.hpp"
+#include "client/cli/split/words.hpp"
 #include "client/cli/terminal_text.hpp"
 #include "client/cli/times.hpp"
 #include "client/cli/wording.hpp"
@@ -21,6 +25,7 @@ std::string states_cell(const Document& service) {
   const StateCounts own = state_counts_in(service["own_states"]);
   const std::int64_t reserves = service["instances"].number() - own.total();
   return joined({own.text(), service["flapping"] ? service["flapping"].text() + " flapping" : "",
+                 service["avoided"] ? std::to_string(service["avoided"].items().size()) + " avoided" : "",
                  service["own"] && reserves > 0 ? counted(reserves, "reserve") : ""});
 }
 
@@ -28,13 +33,21 @@ int show_services(const Arguments& arguments) {
   Session session(arguments);
   Admin::Query query;
   if (arguments.has("TEXT")) query.emplace_back("q", model::name_without_slashes(arguments.text("TEXT")));
-  if (arguments.has("--health")) query.emplace_back("health", joined(arguments.texts("--health"), ","));
+  const Document alerts = try_to_read_alerts(session);
+  const std::string wanted = joined(arguments.texts("--health"), ",");
+  // The node may call a service with an avoided instance ok.
+  const bool widens = wanted.contains("degraded") && !alerts["avoided"].items().empty();
+  if (!wanted.empty()) query.emplace_back("health", wanted + (widens ? ",ok,reduced" : ""));
   const bool is_filtered = !query.empty();
   if (!session.json()) query.emplace_back("details", "true");
   std::vector<Document> services;
   std::string suggestion;
   session.read_pages("/v1/services", query, [&](const Document& page) {
-    for (const Document& service : page["services"].items()) services.push_back(service);
+    for (const Document& listed : page["services"].items()) {
+      const Document service = with_avoided(listed, alerts["avoided"]);
+      const bool may_differ = !wanted.empty() && (widens || service["avoided"]);
+      if (!may_differ || wanted.contains(service["health"].text())) services.push_back(service);
+    }
     suggestion = shown_service(page["suggestion"].text());
   });
   if (services.empty())
@@ -47,8 +60,14 @@ int show_services(const Arguments& arguments) {
       std::ranges::any_of(services, [](const Document& one) { return !nacos_parts(one["name"].text()).empty(); });
   Table table({grouped ? "[NAMESPACE/GROUP/]SERVICE" : "SERVICE", "HEALTH", "INSTANCES", "STATES"});
   std::ranges::stable_sort(services, {}, rank_of_state);
-  for (const Document& one : services)
-    table.add({shown_service(one["name"].text()), state_of_service(one), one["instances"].text(), states_cell(one)});
+  std::map<std::string, std::string> splits;
+  for (const Document& split : alerts["splits"].items())
+    splits[split["service"].text()] = "split: " + shares_text(split);
+  for (const Document& one : services) {
+    const std::string name = one["name"].text();
+    table.add({shown_service(name), state_of_service(one), one["instances"].text(),
+               joined({states_cell(one), splits[name]}, "; ")});
+  }
   table.print();
   return exit_done;
 }
@@ -60,14 +79,20 @@ int show_instances(const Arguments& arguments) {
   constexpr std::size_t version_column = 5;
   bool has_versions = false;
   std::string rows;
+  std::map<std::string, std::string> avoided;
+  if (!session.json())
+    for (const Document& one : try_to_read_alerts(session)["avoided"].items())
+      avoided[key_of(one)] = one["text"].text();
   const Selected selected = read_selection(session, arguments, [&](const Document& one) {
     if (session.json()) {
       rows.append(rows.empty() ? "" : ",").append(escaped(one.json()));
       return;
     }
+    const auto avoidance = avoided.find(key_of(one));
     table.add({shown_service(one["service"].text()), one["id"].text(), endpoint_of(one), one["zone"].text("-"),
-               one["metadata"]["weight"].text("100") + (one["metadata_overrides"]["weight"] ? "*" : ""),
-               one["metadata"]["version"].text("-"), one["status"].text(), reason_of(one)});
+               own_weight(one) + (one["metadata_overrides"]["weight"] ? "*" : ""), one["metadata"]["version"].text("-"),
+               one["status"].text(),
+               joined({reason_of(one), avoidance == avoided.end() ? "" : avoidance->second}, "; ")});
     has_versions = has_versions || one["metadata"]["version"];
   });
   std::vector<Document> absent;

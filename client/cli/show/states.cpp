@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "client/cli/own_instances.hpp"
+#include "client/cli/split/instances.hpp"
 #include "client/cli/wording.hpp"
 
 namespace muster::cli {
@@ -82,6 +83,7 @@ std::string status_with_state(const Document& instance) {
   const std::string lease = instance["lease"]["state"].text("ok");
   if (does_not_respond(instance)) return "UP (not responding)";
   if (status == "UP" && lease != "ok") return "UP (" + lease + ")";
+  if (is_out_by_split(instance)) return status + " (split)";
   const auto is_idle = [](const Document& why) { return why["cause"].is("idle_reserve"); };
   if (std::ranges::any_of(instance["why"].items(), is_idle)) return status + " (idle reserve)";
   return status + (status == "OUT_OF_SERVICE" && instance["override"]["value"].is(status) ? " (drained)" : "");

@@ -8,6 +8,7 @@
 #include "client/cli/show/drained_hosts.hpp"
 #include "client/cli/show/java_peers.hpp"
 #include "client/cli/show/overdue_hosts.hpp"
+#include "client/cli/show/releases.hpp"
 #include "client/cli/show/states.hpp"
 #include "client/cli/show/troubled_services.hpp"
 #include "client/cli/show/troubles.hpp"
@@ -95,6 +96,7 @@ void print_status(Session& session, const Document& status) {
   const std::vector<Trouble> drains = drains_in(session, status);
   const bool is_calm = troubles.empty() && std::ranges::count(drains, "warning", &Trouble::severity) == 0;
   troubles.insert(troubles.end(), drains.begin(), drains.end());
+  troubles.append_range(splits_in(status));
   if (!troubles.empty()) print_line();
   print_troubles(troubles);
   const Document summary = status["summary"];
@@ -144,6 +146,8 @@ int show_status(const Arguments& arguments) {
                         {"alerts", alerts["alerts"]},
                         {"notes", alerts["notes"]},
                         {"flapping", alerts["flapping"]},
+                        {"avoided", alerts["avoided"]},
+                        {"splits", alerts["splits"]},
                         {"refused_registrations", alerts["refused_registrations"]},
                         {"drains", alerts["drains"]},
                         {"drains_total", alerts["drains_total"]},
@@ -153,7 +157,7 @@ int show_status(const Arguments& arguments) {
   if (session.json()) {
     session.print(status);
   } else {
-    print_status(session, status);
+    print_status(session, status.with("summary", with_avoided_services(session, status["summary"], alerts["avoided"])));
   }
   return exit_done;
 }
@@ -165,9 +169,11 @@ Command status_command() {
           .summary = "Show what is down, and why",
           .description =
               "Shows the totals, each alert with its cure and the critical ones first, each node that this command "
-              "cannot use, hosts that may be dead, instances that were lost in the last hour, drained hosts, and the "
+              "cannot use, hosts that may be dead, instances that were lost in the last hour, drained hosts, splits, "
+              "and the "
               "ten services that are worst off. The outage with the most callers comes first. A service is down if no "
-              "instance is UP, or only preserved ones, degraded if one fails, and reduced if one starts or is out of "
+              "instance is UP, or only preserved ones, degraded if one fails or callers avoid it, and reduced if one "
+              "starts or is out of "
               "service. One that lost its last instance in the past day is gone, or ended if that was deregistered. A "
               "service is not responding if all its checks time out. While its reserve gets calls, it has failed over "
               "if its own instances have failed, and is otherwise on reserve.",

@@ -11,6 +11,7 @@
 #include "client/cli/service_rows.hpp"
 #include "client/cli/show/callers.hpp"
 #include "client/cli/show/flapping.hpp"
+#include "client/cli/show/releases.hpp"
 #include "client/cli/show/states.hpp"
 #include "client/cli/show/troubles.hpp"
 #include "client/cli/terminal_text.hpp"
@@ -92,12 +93,17 @@ std::vector<Document> services_to_show(Session& session, const Document& status)
       names.push_back(name);
   };
   for (const Document& name : status["summary"]["on_reserve"]["services"].items()) add(name.text());
+  for (const Document& one : status["avoided"].items()) add(one["service"].text());
   for (const Document& one : status["flapping"].items()) add(one["service"].text());
   for (const Document& service : read_service_rows(session, names)) {
     if (service["reserves"]["in_use"].number() > 0)
       services.push_back(with_why(session, service, status["flapping"]));
     else if (!has_troubled_health(service))
       services.push_back(service.with("why", flapping_of_service(status["flapping"], service)));
+  }
+  for (Document& service : services) {
+    service = with_avoided(service, status["avoided"]);
+    service = service.with("why", joined({service["why"].text(), avoided_text(service["avoided"].items())}, ". "));
   }
   std::stable_partition(services.begin(), services.end(), is_out);
   return services;

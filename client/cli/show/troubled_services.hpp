@@ -11,8 +11,8 @@ namespace muster::cli {
 /// one with the most callers.
 std::vector<Document> troubled_services(Session& session, const Document& summary, const Document& flapping);
 
-/// Returns those, from the document of `muster status --json`, and the services that are only on their reserve or
-/// flapping. These are not troubled, but people should see them. All that are out come first.
+/// Returns those, from the document of `muster status --json`, and the services that are only on their reserve,
+/// flapping or avoided. The node does not call these troubled, but people should see them. All that are out come first.
 std::vector<Document> services_to_show(Session& session, const Document& status);
 
 /// Prints the table, whose callers are affected, and how many troubled services it lacks.

@@ -12,7 +12,9 @@
 #include "client/cli/show/commands.hpp"
 #include "client/cli/show/flapping.hpp"
 #include "client/cli/show/refusals.hpp"
+#include "client/cli/show/releases.hpp"
 #include "client/cli/show/states.hpp"
+#include "client/cli/split/words.hpp"
 #include "client/cli/terminal_text.hpp"
 #include "client/cli/times.hpp"
 #include "client/cli/wording.hpp"
@@ -135,6 +137,17 @@ void add_state(Table& table, Session& session, const Document& instance) {
   add_notes(table, instance);
 }
 
+/// What callers say about the instance and its service, and how the service is split.
+void add_release(Table& table, const Document& found, const std::string& id) {
+  std::vector<Document> avoided = found["avoided"].items();
+  std::ranges::stable_partition(avoided, [&](const Document& one) { return one["id"].is(id); });
+  if (!avoided.empty()) table.add({"Avoided", avoided_text(avoided)});
+  const Document split = found["split"];
+  if (!split) return;
+  table.add({"Split", shares_text(split) + "; " + origin_of_split(split)});
+  for (const Document& sentence : split["notes"].items()) table.add({"", sentence.text()});
+}
+
 void print_why(Session& session, const Document& found, const std::string& service, const std::string& id) {
   const auto events = found["events"].items();
   Table state({"", ""});
@@ -166,6 +179,7 @@ void print_why(Session& session, const Document& found, const std::string& servi
     if (left["address"]) state.add({"Last address", joined({left["address"].text(), host})});
     if (found["override"]) state.add({"If it returns", "it is still " + override_text(found["override"])});
   }
+  add_release(state, found, id);
   state.print();
   print_line();
   print_calls(found["calls"], found["troubled_callees"].items());
@@ -190,13 +204,6 @@ void note_recent_failure(Session& session, const std::string& service) {
                 [](const Document& one) { return one["reserve"] || (one["cause"].is("cancelled") && !one["remark"]); });
   if (const Document left = last_departure(events))
     note("another instance, " + left["id"].text() + ", " + departure_text(events));
-}
-
-/// Returns the items of a list in GET /v1/alerts that are about this service.
-std::vector<Document> items_about(const Document& list, const std::string& service) {
-  std::vector<Document> out = list.items();
-  std::erase_if(out, [&](const Document& one) { return !is_same_service(one["service"].text(), service); });
-  return out;
 }
 
 /// Returns the id of the instance that flaps most, among those that are no better off than `worst`, or an empty text.
@@ -230,13 +237,16 @@ void note_choice(const Document& service, const Document& page) {
     note("the service has " + counted_own + ", and this one needs attention first; `muster instances` lists all");
 }
 
-/// The own instance that is worst off, or else the last that has left. Among equals, one that flaps comes first.
+/// The own instance that is worst off, or else the last that has left. One that callers avoid is worse off than
+/// any that does not fail. Among equals, one that flaps comes first.
 std::string id_to_explain(Session& session, const std::string& service, const Document& row,
-                          const std::vector<Document>& flapping, const std::vector<Document>& refusals) {
+                          const std::vector<Document>& flapping, const std::vector<Document>& avoided,
+                          const std::vector<Document>& refusals) {
   Admin::Query query = own_scope(row.with("name", service));
   query.insert(query.end(), {{"order", "health"}, {"limit", "1"}});
   const Document page = session.read(session.admin().instances(query));
   const auto rows = page["instances"].items();
+  if (!avoided.empty() && !rows.empty() && !rows.front()["health"].is("failing")) return avoided.front()["id"].text();
   if (std::string id = flapping_id(session, service, flapping, rows.empty() ? Document() : rows.front()); !id.empty()) {
     note(flapping.size() == 1 ? "this instance is flapping; `muster instances` lists all"
                               : counted(std::ssize(flapping), "instance") + " are flapping, and this one " +
@@ -271,13 +281,14 @@ std::string id_to_explain(Session& session, const std::string& service, const Do
 int show_why(const Arguments& arguments) {
   Session session(arguments);
   const std::string service = arguments.text("SERVICE");
-  const auto response = session.admin().request({.path = "/v1/alerts"});
-  const Document alerts = response ? Document::parse(response->body) : Document();
+  const Document alerts = try_to_read_alerts(session);
+  const std::vector<Document> avoided = items_about(alerts["avoided"], service);
+  const std::vector<Document> splits = items_about(alerts["splits"], service);
   std::vector<Document> flapping = items_about(alerts["flapping"], service);
   std::vector<Document> refusals = items_about(alerts["refused_registrations"], service);
   const Document row = read_service_row(session, service);
   const std::string id =
-      arguments.has("ID") ? arguments.text("ID") : id_to_explain(session, service, row, flapping, refusals);
+      arguments.has("ID") ? arguments.text("ID") : id_to_explain(session, service, row, flapping, avoided, refusals);
   const auto has_id = [&](const Document& one) { return one["id"].is(id); };
   if (arguments.has("ID")) std::erase_if(refusals, [&](const Document& one) { return one["id"] && !has_id(one); });
   const auto own = std::ranges::find_if(flapping, has_id);
@@ -310,6 +321,8 @@ int show_why(const Arguments& arguments) {
                                            {"override", orphaned},
                                            {"flapping", flaps},
                                            {"other_flapping", flapping},
+                                           {"avoided", avoided},
+                                           {"split", splits.empty() ? Document() : splits.front()},
                                            {"refused_registrations", refusals},
                                            {"events", events["events"]},
                                            {"previous", events["previous"]},
@@ -335,9 +348,11 @@ Command why_command() {
       .description =
           "Shows its status, each cause with its time and who decided, the callers of its service, and its last 20 "
           "events. It says when the service is on its reserve, and marks those that it calls and that are in trouble.",
-      .parameters = {{.name = "SERVICE", .help = "The service", .required = true},
-                     {.name = "ID",
-                      .help = "The id of the instance; without it, the own one that is worst off, flaps or left last"}},
+      .parameters =
+          {{.name = "SERVICE", .help = "The service", .required = true},
+           {.name = "ID",
+            .help =
+                "The id of the instance; without it, the own one that is worst off, is avoided, flaps or left last"}},
       .examples = {"muster why orders", "muster why orders 10.0.0.7:8080"},
       .run = show_why};
 }
