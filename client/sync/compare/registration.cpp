@@ -20,6 +20,18 @@ void write_metadata(const Entry& entry, v1::JsonWriter& out) {
   out.close_object();
 }
 
+/// Returns the entry with its weight as a copy in a split would show it. A text that is no plain weight counts as
+/// equal.
+Entry with_weight_as_in_split(Entry entry, const Entry& copy) {
+  const auto registered = entry.metadata.find("weight");
+  if (registered == entry.metadata.end()) return entry;
+  const unsigned long weight = std::strtoul(registered->second.c_str(), nullptr, 10);
+  const bool is_plain = weight <= 10'000 && std::to_string(weight) == registered->second;
+  if (!is_plain || weight == 100) entry.metadata.erase(registered);
+  if (!is_plain && copy.metadata.contains("weight")) entry.metadata["weight"] = copy.metadata.at("weight");
+  return entry;
+}
+
 }  // namespace
 
 std::string registration_of(const Entry& entry, const std::string& ip, unsigned lease_s) {
@@ -58,7 +70,7 @@ bool is_registered_as(const Item& copy, const Entry& entry) {
     if (copy.zone_overridden) one.details.zone = one.metadata["zone"] = "";
     return registration_of(one, copy.ip, 0);
   };
-  return shown(copy.entry) == shown(entry);
+  return shown(copy.entry) == shown(copy.weight_computed ? with_weight_as_in_split(entry, copy.entry) : entry);
 }
 
 bool weight_repeats_nacos(const Entry& entry) {

@@ -54,6 +54,7 @@ struct Item {
   std::vector<std::string> vip_addresses = {};
   bool status_overridden = false;    ///< In muster: a copy that an operator has drained or enabled.
   bool metadata_overridden = false;  ///< In muster: a copy whose weight or other metadata an operator has set.
+  bool weight_computed = false;  ///< In muster: a split shows only the number that its registered weight stands for.
 
   bool is_original() const { return entry.origin.empty(); }
   bool operator==(const Item&) const = default;

@@ -53,6 +53,18 @@ void read_as_registered(const Json& instance, Item& item) {
   }
 }
 
+/// A split is a matter of its own cluster, and its weights change whenever an instance comes or goes.
+void read_without_split(const Json& instance, Item& item) {
+  constexpr std::int64_t usual_weight = 100, weight_max = 10'000;
+  const Json& share = member(instance, "share");
+  if (!share.is_object()) return;
+  item.weight_computed = !member(instance, "metadata_overrides").contains("weight");
+  item.entry.metadata.erase("muster-share");
+  item.entry.metadata.erase("weight");
+  if (const std::int64_t weight = number_of(member(share, "own_weight")); weight != usual_weight)
+    item.entry.metadata["weight"] = std::to_string(std::min(weight, weight_max));
+}
+
 Item item_of(const Json& instance, const std::string& link) {
   Item item;
   Entry& entry = item.entry;
@@ -64,6 +76,7 @@ Item item_of(const Json& instance, const std::string& link) {
   entry.secure = plain == 0 && secure != 0;
   entry.port = entry.secure ? secure : plain;
   for (const auto& one : member(instance, "metadata").items()) entry.metadata[one.key()] = text_of(one.value());
+  read_without_split(instance, item);
   entry.origin = origin_of_id(entry.id);
   item.own = !link.empty() && entry.origin == link;
   item.lease_s = static_cast<unsigned>(number_of(member(member(instance, "lease"), "duration_s")));

@@ -3,6 +3,8 @@
 
 #include <catch2/catch.hpp>
 
+#include "client/sync/compare/registration.hpp"
+
 namespace muster::sync::test {
 
 TEST_CASE("a copy is read as it was registered, and an original as callers see it") {
@@ -35,6 +37,28 @@ TEST_CASE("an original that awaits its first check does not end its copy yet") {
           .value_or(MusterEvent());
   for (const auto& [id, item] : event.items) CHECK(item.dead == (id == "checked"));
   CHECK(event.items.size() == 3);
+}
+
+TEST_CASE("an original in a split has its own weight, and no share") {
+  const char* const list = R"({"instances": [
+    {"id": "light", "metadata": {"weight": "7", "muster-share": "5 version"}, "share": {"own_weight": 50}},
+    {"id": "usual", "metadata": {"weight": "10000", "muster-share": "95 others"}, "share": {"own_weight": 100}}]})";
+  for (const char* link : {"", "test"}) {
+    const MusterEvent event = read_event(list, link).value_or(MusterEvent());
+    CHECK(event.items.at("light").entry.metadata == std::map<std::string, std::string>{{"weight", "50"}});
+    CHECK(event.items.at("usual").entry.metadata.empty());
+  }
+}
+
+TEST_CASE("a copy in a split is registered again only for another weight") {
+  const char* const change = R"({"instance": {"id": "muster-sync.test.h:80", "host_name": "h", "port": 80,
+    "metadata": {"weight": "7", "muster-share": "5 version"}, "share": {"own_weight": 100}}})";
+  const Item copy = read_event(change, "test").value_or(MusterEvent()).items.at("muster-sync.test.h:80");
+  for (const std::string weight : {"100", "2.5", "50"}) {
+    Entry wanted = copy.entry;
+    wanted.metadata["weight"] = weight;
+    CHECK(is_registered_as(copy, wanted) == (weight != "50"));
+  }
 }
 
 TEST_CASE("a port that is enabled as plain and as secure speaks TLS") {
