@@ -8,14 +8,14 @@
 #include "client/cli/history/event_pages.hpp"
 #include "client/cli/history/period.hpp"
 #include "client/cli/wording.hpp"
+#include "proto/v1/gaps.hpp"
 
 namespace muster::cli::history {
 namespace {
 
+using v1::complete_gaps_max;
 using Length = std::chrono::milliseconds;
 
-/// GET /v1/history takes so many times in `complete`.
-constexpr std::size_t complete_gaps_max = 20;
 /// The nodes of a new cluster start within this time.
 constexpr std::chrono::minutes common_start_max{1};
 
@@ -70,6 +70,8 @@ class Tellers {
 
 Tellers::Tellers(Session& session, const Arguments& arguments) : arguments_(arguments) {
   const Period period = period_of(arguments);
+  if (period.since && is_ahead(*period.since))
+    throw Failure(exit_usage, "--since (" + clock_text(*period.since) + ") is in the future");
   until_ = period.until;
   since_ = period.since.value_or(until_.value_or(current_moment()) - std::chrono::hours(24));
   session.prefer_ready_node();

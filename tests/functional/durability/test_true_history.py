@@ -164,6 +164,7 @@ class OldSnapshot(HistoryTest):
         self.node = self.start_node(NO_SNAPSHOTS)
         send(self.node, (report("shop", name, "UP") for name in "ab"))
         register(self.node, "shop", "spare", metadata=RESERVE)
+        register(self.node, "other", "a")  # so that the loss of a marker is no outage
 
     def kill_after(self, before: str, after: str) -> None:
         """The snapshot has the first status, and only the events have the second, as if the database had lagged."""
@@ -208,6 +209,66 @@ class OldSnapshot(HistoryTest):
         (lost,) = episodes(self.node, "node lost")
         self.assertEqual(lost["from"], lost["until"])
         self.assertIn("at an unknown time; back after at most", lost["text"])
+
+
+class LostRegistrations(HistoryTest):
+    def test_a_service_whose_instances_a_kill_has_lost_is_out_until_they_return(self) -> None:
+        node = self.start_node(NO_SNAPSHOTS)
+        send(node, (report(service, "old", "UP") for service in ("deployed", "job", "grown")))
+        node.stop()
+        node.restart()
+        lost = {"deployed": "new", "first": "new"}
+        for service, name in (lost | {"grown": "new", "job": "new"}).items():
+            register(node, service, name)
+        left = ("deployed", "old"), ("job", "old"), ("job", "new")
+        send(node, (("DELETE", path(service, name), None) for service, name in left))
+        self.wait_until_stored(node)
+        node.crash()
+        node.restart()
+        lost["other"] = "marker"
+        self.soon(lambda: self.assertEqual({name: sorted(services) for name, services in alerts(node).items()},
+                                           {"MusterServiceDown": list(lost), "MusterServiceStopped": ["job"]}))
+        self.assertEqual(self.agrees(node), len(lost))
+        self.assertIn("have been missing since this node was killed", episodes(node, "outage")[-1]["text"])
+        for service, name in lost.items():
+            register(node, service, name)
+        self.assertEqual((episodes(node, "outage"), alerts(node)), ([], {"MusterServiceStopped": ["job"]}))
+
+
+class Restarts(HistoryTest):
+    def restart(self, node: cluster.Node, nodes: cluster.Cluster) -> None:
+        def has_seen(other: cluster.Node, cause: str) -> None:
+            events = other.get(f"/v1/events?cause={cause}").json()["events"]
+            self.assertIn(node.address, [one["name"] for one in events])
+        for step, cause in (node.stop, "node_left"), (node.restart, "node_back"):
+            step()
+            for other in nodes:
+                if other is not node:
+                    self.soon(partial(has_seen, other, cause))
+        nodes.wait_linked()
+
+    def test_a_stop_of_all_nodes_names_them_and_is_no_rolling_restart(self) -> None:
+        first, *others = nodes = self.enterContext(cluster.Cluster(3))
+        self.restart(others[0], nodes)
+        for node in nodes:
+            node.stop()
+        for node in nodes:
+            node.restart(wait_ready=False)
+        nodes.wait_linked()
+
+        def companions() -> list[str]:
+            text = "".join(one["text"] for one in episodes(first, "node shut down"))
+            return text.partition("down at the same time: ")[2].split(", ")
+        self.soon(lambda: self.assertCountEqual(companions(), [node.address for node in others]))
+        self.assertEqual(episodes(first, "rolling restart"), [])
+
+    def test_nodes_that_restart_in_turn_were_not_down_together(self) -> None:
+        nodes = self.enterContext(cluster.Cluster(3))
+        for node in nodes:
+            self.restart(node, nodes)
+        for node in nodes:
+            node.get("/v1/alerts")
+            self.assertEqual([one["subject"] for one in episodes(node, "rolling restart")], ["3 nodes"])
 
 
 class Sizes(HistoryTest):
@@ -277,7 +338,10 @@ class FalseAlarms(HistoryTest):
             self.assertEqual(node.get("/metrics").text.count("\nmuster_service_stopped{"), 3)
         self.assertCountEqual(
             [(one["kind"], one["service"], one["problem"]) for one in episodes(first, "outage", "stopped")],
-            [("outage", "broken", True), *(("stopped", name, False) for name in ("job", "pay", "spring", "drained"))])
+            [("outage", "broken", True), ("stopped", "pay", True),
+             *(("stopped", name, False) for name in ("job", "spring", "drained"))])
+        self.nodes = url(first)
+        self.assertRegex(self.muster("history", "--problems").stdout, "stopped +pay .*; callers remain")
         register(first, "job", "a", status="STARTING")
         self.assertEqual(self.agrees(first), 2)
         register(first, "job", "a")
