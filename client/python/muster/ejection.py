@@ -1,6 +1,6 @@
 """Ejection: an endpoint is not used for a while if its calls fail, and those to the others do not."""
 import random
-from typing import Dict, Sequence, Set
+from typing import Dict, List, Sequence, Set
 
 from .clock import doubled
 from .load import Load, left_after
@@ -40,6 +40,10 @@ class Ejections:
         """The ejected endpoints, and when they return."""
         return {load: one.until for load, one in self._known.items() if one.until > now and not one.spared}
 
+    def avoided(self, now: float) -> List[Load]:
+        """For reports: the ejected endpoints, and those that have returned lately and have had no success since."""
+        return [load for load, one in self._known.items() if one.until > now - self._settings.eject_ms and one.until and not one.spared]
+
     def record(self, load: Load, success: bool, now: float) -> bool:
         """Returns whether the ejected endpoints may have changed."""
         if self._known.get(load, _NONE).until > now or load not in self._listed:
@@ -53,7 +57,7 @@ class Ejections:
         if one.failures < self._settings.eject_after:
             return False
         if self._fails_alone(one, now):
-            self._eject(one, now)
+            self._eject(one, now, bool(load.share and load.share.is_guarded))
         self._spare(now)
         return True
 
@@ -71,10 +75,13 @@ class Ejections:
     def _is_failing(self, load: Load, in_a_row: int, now: float) -> bool:
         return self._known.get(load, _NONE).failures >= in_a_row and load.ended_at > now - self._settings.eject_ms
 
-    def _eject(self, one: _Failures, now: float) -> None:
-        length = doubled(self._settings.eject_ms, one.ejections, self._settings.eject_max_ms)
-        one.failures, one.ejections, one.spared = self._settings.eject_after - 1, one.ejections + 1, False
-        one.until = now + length * self._rng.uniform(0.8, 1.2)
+    def _eject(self, one: _Failures, now: float, is_guarded: bool) -> None:
+        if is_guarded:  # the nodes need a steady flow of failures to judge its version
+            length, one.failures, one.ejections = self._settings.eject_ms, 0, 0
+        else:
+            length = doubled(self._settings.eject_ms, one.ejections, self._settings.eject_max_ms)
+            one.failures, one.ejections = self._settings.eject_after - 1, one.ejections + 1
+        one.until, one.spared = now + length * self._rng.uniform(0.8, 1.2), False
 
     def _spare(self, now: float) -> None:
         """If all candidates for the same calls fail, probably the whole service is overloaded. Then uses them again, and
