@@ -231,6 +231,7 @@ run_console() {
   step "console pages" python3 tests/console/test_pages.py
   step "console dialogs" python3 tests/console/test_dialogs.py
   step "console lists" python3 tests/console/test_lists.py
+  step "console splits" python3 tests/console/test_splits.py
   step "console callers" python3 tests/console/test_calls.py
   step "console history" python3 tests/console/test_history.py
   step "console alerts" python3 tests/console/test_alerts.py

@@ -4,7 +4,7 @@ import { h } from '../lib/dom.js';
 import { instanceText } from '../lib/names.js';
 import { mayWeigh } from '../lib/session.js';
 import { button, callout } from '../parts/layout.js';
-import { weightOf } from '../parts/states.js';
+import { ownWeight, weightOf } from '../parts/states.js';
 import { announce, field, submitButton } from './dialog.js';
 import { Question } from './question.js';
 import { presentInstance } from './targets.js';
@@ -12,10 +12,9 @@ import { presentInstance } from './targets.js';
 const WEIGHT_MAX = 10_000;
 
 /** @param {Instance} instance */
-function weightsOf({ metadata, metadata_overrides: overrides }) {
-  const override = overrides?.weight;
-  const registered = weightOf(override ? override.registered : metadata.weight);
-  return { present: weightOf(metadata.weight), registered, isOverridden: Boolean(override) };
+function weightsOf(instance) {
+  const [present, override] = [ownWeight(instance), instance.metadata_overrides?.weight];
+  return { present, registered: override ? weightOf(override.registered) : present, isOverridden: Boolean(override) };
 }
 
 /** NaN unless it is a weight. @param {string} text */
@@ -51,8 +50,9 @@ function changeWeight(instance) {
     form: (weights) => ({
       title: `Weight of ${name}`,
       body: !weights ? h('p.why', null, 'It is no longer registered.') : [
-        h('p.why', null, `Instances get calls in proportion to their weights. This one has ${weights.present}, and `,
-          `registered with ${weights.registered}. A change lasts until you reset it, or the instance is removed.`),
+        h('p.why', null, `Instances ${instance.share ? 'with one share ' : ''}get calls in proportion to their `,
+          `weights. This one has ${weights.present}, and registered with ${weights.registered}. `,
+          'A change lasts until you reset it, or the instance is removed.'),
         // A field of the type number would drop letters and commas, and so turn "1,5" into 15.
         field(`Weight, from 0 to ${WEIGHT_MAX}`,
           h('input', { name: 'weight', inputmode: 'numeric', autocomplete: 'off', value: typed, oninput })),

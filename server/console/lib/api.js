@@ -20,10 +20,12 @@ export const node = { isolated: false };
 export const warnings = new Set();
 
 export class ApiError extends Error {
-  /** @param {number} status 0 if the node did not respond @param {string} message */
-  constructor(status, message) {
+  /** @param {number} status 0 if the node did not respond @param {string} message
+   * @param {string} [problem] the end of its type, such as `no-calls-left` */
+  constructor(status, message, problem) {
     super(message);
     this.status = status;
+    this.problem = problem;
   }
 }
 
@@ -66,7 +68,7 @@ async function exchange(method, target, headers, body) {
     const decoded = document.type?.endsWith(':no-such-path') && target.includes('%2F');
     if (decoded) throw new ApiError(response.status, 'A proxy has decoded the slash in this name. It must keep %2F.');
     if (document.type?.endsWith(':not-ready')) throw new ApiError(503, `The node is not ready. ${document.detail}`);
-    if (document.detail) throw new ApiError(response.status, document.detail);
+    if (document.detail) throw new ApiError(response.status, document.detail, document.type?.split(':').at(-1));
   }
   throw new ApiError(0, `The node does not respond: a proxy sent HTTP ${response.status} in its place.`);
 }

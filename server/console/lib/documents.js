@@ -32,6 +32,7 @@
  *   metadata_overrides?: Record<string, {value: string | null, registered: string | null, since: string}>,
  *   lease: {interval_s: number, duration_s: number, state: string, renewed_at?: string, expires_at?: string,
  *     evidence?: string, reason?: string, successor?: {service: string, id: string}},
+ *   share?: {percent: number, own_weight: number, drained: boolean},
  *   check?: Check, registered_at: string, api: string, home_node: string, why: Why[], exact?: boolean}} Instance
  * @typedef {{total: number, counts: Counts, instances: Instance[], services: Record<string, ServiceState>,
  *   next: string | null, exact?: number, suggestion?: string}} InstancePage
@@ -75,8 +76,13 @@
  * @typedef {{address: string | null, host_name: string | null, instances: number, absent: number, endless: number,
  *   since: string, until: string | null, forgotten: boolean, by: string[], reasons: string[],
  *   new_instances?: {until: string, drained: Key[], total: number}, example: Key & Override}} DrainedHost
+ * @typedef {Key & {avoided_by: number, callers: number, text: string}} Avoided
+ * @typedef {{version: string | null, share: number, present_share: number, instances: number, up: number,
+ *   calls: number, failures: number, verdict: string | null}} SplitGroup
+ * @typedef {{service: string, guard: boolean, by: string, since: string, versions: SplitGroup[],
+ *   notes: string[]}} Split
  * @typedef {{alerts: Alert[], notes: Note[], flapping: Flapping[], flapping_total: number, drains: DrainedHost[],
- *   drains_total: number, warnings: string[], started_empty: boolean}} Alerts
+ *   drains_total: number, warnings: string[], started_empty: boolean, avoided: Avoided[], splits: Split[]}} Alerts
  * @typedef {{content: string, peers: {node: string, registry: string,
  *   last_comparison: {ended_ms_ago: number, examples: Key[]} | null}[]}} Diff
  * @typedef {{id: string, node_address: string, version: string, build: string, started: string, address: string,

@@ -7,13 +7,15 @@ import { perScope, preservationItem } from '../actions/release.js';
 import { keyOf, presentInstance } from '../actions/targets.js';
 import { weightButton } from '../actions/weight.js';
 import { loadHistoryCard } from '../history/card.js';
+import { readAlertsOf } from '../lib/alerts.js';
 import { instancePath, orNull, read } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { instanceText, partsOf, serviceText } from '../lib/names.js';
 import { hostHref, href, instanceHref, serviceHref } from '../lib/place.js';
 import { ago, duration, moment, sentence } from '../lib/text.js';
+import { avoidedCard } from '../parts/avoided.js';
 import { CAUSES, departureSentence, eventPager, timeline } from '../parts/events.js';
-import { loadFlappingCard } from '../parts/flapping.js';
+import { flappingCard } from '../parts/flapping.js';
 import { endpointOf, originOf, orphanItem, weightText } from '../parts/instance_list.js';
 import { badge, card, facts, heading, items, link, note, outsideLink } from '../parts/layout.js';
 import { causesOf, doesNotRespond, LOOKS, lookOf, patienceSentence, whySentence } from '../parts/states.js';
@@ -128,7 +130,7 @@ export async function instance(place) {
   const [preservations, absent] = await Promise.all([
     found?.lease.state === 'preserved' ? read('self-preservation') : null, found ? null : read('overrides'),
   ]);
-  const flappingCard = await loadFlappingCard(found?.service ?? service, key.id);
+  const { flapping, avoided } = await readAlertsOf(found?.service ?? service, key.id);
   const orphans = absent?.overrides.filter((one) => keyOf(one) === keyOf(key)) ?? [];
   const view = () => {
     const why = found ? reasons(found, preservations, own) : orphans.map(orphanItem);
@@ -142,7 +144,8 @@ export async function instance(place) {
         below: !found && absence(history, !before),
         actions: found && [enableButton(found), weightButton(found), drainButtons(found, { class: 'primary' })],
       }),
-      flappingCard(),
+      flappingCard(flapping),
+      avoidedCard(avoided),
       why.length > 0 && card('Why', null, items(why)),
       historyCard(),
       h(found ? 'div.columns' : 'div', { key: 'body' },

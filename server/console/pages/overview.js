@@ -9,6 +9,7 @@ import { h } from '../lib/dom.js';
 import { serviceText } from '../lib/names.js';
 import { href } from '../lib/place.js';
 import { count, number } from '../lib/text.js';
+import { withAvoided } from '../parts/avoided.js';
 import { clusterProblems, loadCluster } from '../parts/cluster.js';
 import { drainsCard, drainsOn } from '../parts/drains.js';
 import { drawing, reachText } from '../parts/drawing.js';
@@ -19,6 +20,7 @@ import { loadOutages } from '../parts/outages.js';
 import { loadProblems } from '../parts/problems.js';
 import { readServices, serviceTable } from '../parts/service_list.js';
 import { lacksCover, lookOfService, outagePhrase, SERVICE_STATES, serviceCounts } from '../parts/service_states.js';
+import { hasFailed, splitsCard } from '../parts/splits.js';
 import { countStates, LOOKS, STATES } from '../parts/states.js';
 import { welcome } from '../parts/welcome.js';
 
@@ -87,6 +89,20 @@ function flappingVerdict({ flapping }) {
 }
 
 /** @param {Cluster} cluster @returns {Look | false} */
+function splitVerdict({ splits }) {
+  const services = splits.filter(hasFailed).map(({ service }) => service);
+  const [noun, verb] = services.length === 1 ? ['A version', 'has'] : ['Versions', 'have'];
+  return services.length > 0 && { ...LOOKS.degraded, word: `${noun} of ${subjectOf(services)} ${verb} failed` };
+}
+
+/** @param {Cluster} cluster @returns {Look | false} */
+function avoidedVerdict({ avoided }) {
+  const services = [...new Set(avoided.map(({ service }) => service))];
+  const word = `Callers avoid ${avoided.length === 1 ? 'an instance' : 'instances'} of ${subjectOf(services)}`;
+  return services.length > 0 && { ...LOOKS.avoided, word };
+}
+
+/** @param {Cluster} cluster @returns {Look | false} */
 function drainVerdict({ drains }) {
   const [first, ...others] = drains.filter(({ forgotten }) => forgotten);
   const subject = first && others.length === 0 && drainsOn(first) > 1
@@ -107,6 +123,8 @@ function verdicts(summary, outages, cluster, failing, reserves, preserving) {
       .slice(0, 1).map((alert) => ({ ...LOOKS.down, word: alert.summary })),
     isOutOnReserve && reserveVerdict(summary, outages),
     flappingVerdict(cluster),
+    splitVerdict(cluster),
+    avoidedVerdict(cluster),
     cut > 0 &&
       { ...LOOKS.degraded, word: `${cut} of ${members.length} nodes ${cut === 1 ? 'is' : 'are'} unreachable` },
     failing > 0 && { ...LOOKS.degraded, word: `${some(failing, 'instance', 'is', 'are')} failing` },
@@ -168,6 +186,7 @@ export async function overview({ query }) {
   ]);
   const { problems, rest } = await loadProblems({ summary, outages, failing, scopes, cluster });
   const { members } = cluster;
+  const rows = services.services.map((row) => withAvoided(row, row.name, cluster.avoided));
   const looks = verdicts(summary, outages, cluster, failing.total, reserves, scopes.length > 0);
   const allFailing = failing.total > 0 && link(href(['instances']), count(failing.total, 'failing instance'));
   const view = () => [
@@ -178,11 +197,12 @@ export async function overview({ query }) {
         summary.instances === 0 && welcome(),
         services.total + reduced > 0 &&
           card('Services', link(href(['services']), 'All services'),
-            services.total > 0 && serviceTable(services.services, true),
+            services.total > 0 && serviceTable(rows, true),
             reduced > 0 && h('p.more', null,
               link(href(['services'], { health: 'reduced' }), `${number(reduced)} services are reduced`)))),
       h('div.stack', null,
         drainsCard(cluster),
+        splitsCard(cluster.splits),
         (services.total + reduced > 0 || events.length > 0) && card('History', rangeChips(history), story(history)),
         card('Nodes', link(href(['nodes']), reachText(members)), h('div.canvas', null, drawing(members))),
         card('Latest events', link(href(['events']), 'All events'),

@@ -38,6 +38,9 @@ export const CAUSES = {
   outage_ended: ['good', 'up', 'Outage ended'],
   failover_began: ['warn', 'changed', 'Failover'],
   failover_ended: ['good', 'changed', 'Failback'],
+  split_set: ['quiet', 'changed', 'Split set'],
+  split_ended: ['quiet', 'changed', 'Split ended'],
+  version_taken_back: ['warn', 'removed', 'Version taken back'],
 };
 
 const OUTAGE_CAUSES = ['outage_began', 'outage_ended', 'failover_began', 'failover_ended'];

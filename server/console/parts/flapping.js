@@ -1,8 +1,7 @@
 // Instances that fail again and again. The node decides which do.
-/** @import {Alerts, Flapping} from '../lib/documents.js' */
+/** @import {Flapping} from '../lib/documents.js' */
 /** @import {Item} from './layout.js' */
 import { keyOf } from '../actions/targets.js';
-import { read } from '../lib/api.js';
 import { h } from '../lib/dom.js';
 import { instanceText } from '../lib/names.js';
 import { instanceHref } from '../lib/place.js';
@@ -37,13 +36,9 @@ export const flappingItems = (flapping) => [...new Set(flapping.map(({ service }
   return { ...flappingItem(worst, others.length), service };
 });
 
-/** Returns the view of the card for a service's or an instance's page. It is empty if nothing flaps there.
- * @param {string} service @param {string} [id] */
-export async function loadFlappingCard(service, id) {
-  /** @type {Alerts} */
-  const { flapping } = await read('alerts');
-  const here = flapping.filter((one) => one.service === service.toLowerCase() && one.id === (id ?? one.id));
-  return () => here.length > 0 && card('Flapping', count(here.length, 'instance'),
+/** The card for a service's or an instance's page, unless nothing flaps there. @param {Flapping[]} here */
+export function flappingCard(here) {
+  return here.length > 0 && card('Flapping', count(here.length, 'instance'),
     items(here.map((one) => {
       const item = flappingItem(one);
       return { ...item, text: [item.text, ' Without a further failure, this ends at ', moment(one.until), '.'] };

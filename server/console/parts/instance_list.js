@@ -18,7 +18,9 @@ import { count, number } from '../lib/text.js';
 import { labelsOf } from './labels.js';
 import { badge, button, cell, chips, link, note, pager, table } from './layout.js';
 import { matchLine } from './matches.js';
-import { countStates, lookOf, overrideSentence, STATES, weightOf, whySentences } from './states.js';
+import {
+  causesOf, countStates, lookOf, overrideSentence, ownWeight, STATES, weightOf, whySentences,
+} from './states.js';
 
 const ROWS = 50;
 
@@ -108,8 +110,8 @@ export function originOf({ metadata: { 'muster-origin': origin } }) {
 }
 
 /** @param {Instance} instance */
-export function weightText({ metadata, metadata_overrides: overrides }) {
-  const weight = number(weightOf(metadata.weight));
+export function weightText(instance) {
+  const [weight, overrides] = [number(ownWeight(instance)), instance.metadata_overrides];
   if (!overrides?.weight) return weight;
   return [h('b', null, weight), h('span.port', null, ` was ${number(weightOf(overrides.weight.registered))}`)];
 }
@@ -130,7 +132,7 @@ function row(list, instance) {
       typeof list.query.q === 'string' && list.query.q && matchLine(instance, list.query.q),
       (origin || isReserve(instance)) &&
         h('p.why', null, isReserve(instance) ? 'Reserve' : 'Copy', origin && [' from ', origin]),
-      instance.why.length > 0 &&
+      causesOf(instance).length > 0 &&
         h('p.why', null, whySentences(instance, list.query.service ? list.page.services[service] : undefined))),
     cell('Host', endpointOf(instance)),
     cell('Zone', zone && link(href(['instances'], { zone }), zone)),

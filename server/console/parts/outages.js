@@ -12,7 +12,7 @@ import { link } from './layout.js';
 import {
   lookOfService, OUTAGE_STATES, outagePhrase, outageSentences, serviceCounts, serviceSentence, stateOfService,
 } from './service_states.js';
-import { countStates, doesNotRespond, patienceSentence, whySentences } from './states.js';
+import { causesOf, countStates, doesNotRespond, patienceSentence, whySentences } from './states.js';
 
 const ROWS = 6; // of each kind; a link leads to the rest
 const STOPPED_ROWS = 3;
@@ -92,7 +92,7 @@ export async function outageItem(service, node) {
   const scope = ownScope(name, service);
   /** @type {InstancePage} */
   const { counts, instances: [example] } = await read('instances', { ...scope, order: 'health', limit: 1 });
-  const explains = example?.why.length > 0;
+  const explains = example && causesOf(example).length > 0;
   const whole = explains && doesNotRespond(example) && await read(instancePath(example)).catch(orNull(404, 410));
   const several = counts.instances > 1;
   return {

@@ -14,6 +14,7 @@ import { instanceText, serviceText } from '../lib/names.js';
 import { hostHref, href, instanceHref, serviceHref } from '../lib/place.js';
 import { may } from '../lib/session.js';
 import { count, moment, number, sentence } from '../lib/text.js';
+import { avoidedItems } from './avoided.js';
 import { alertLink, clusterProblems } from './cluster.js';
 import { drainItem, forgottenHosts } from './drains.js';
 import { flappingItems } from './flapping.js';
@@ -28,9 +29,9 @@ const ALERTS_OF_SERVICES = ['MusterChecksTimeOut', 'MusterServiceMostlySilent', 
   'MusterServiceOnReserve', 'MusterServiceStopped'];
 
 /** @typedef {Item & {service?: string, host?: string | null, whole?: boolean, out?: boolean, served?: boolean,
- *   down?: boolean, preserves?: boolean, flaps?: boolean, forgotten?: boolean}} Problem `whole`: it is about a whole
- *   service, which is `out` if no own instance works, `served` if its reserve gets calls, and `down` if callers find no
- *   instance that renews. */
+ *   down?: boolean, preserves?: boolean, flaps?: boolean, forgotten?: boolean, avoided?: boolean}} Problem `whole`: it
+ *   is about a whole service, which is `out` if no own instance works, `served` if its reserve gets calls, and `down`
+ *   if callers find no instance that renews. */
 
 /** @param {Instance} instance @returns {Item} */
 function instanceItem(instance) {
@@ -121,9 +122,9 @@ function merge(problems, item, belongs) {
 function attach(problems, alert) {
   const [name] = alert.names;
   const services = ALERTS_OF_SERVICES.includes(name) ? alert.services ?? [] : [];
-  const about = problems.filter(({ down, preserves, flaps, forgotten, service }) =>
+  const about = problems.filter(({ down, preserves, flaps, forgotten, avoided, service }) =>
     (down && name === 'MusterServiceDown') || (flaps && name === 'MusterInstanceFlapping') ||
-    (forgotten && name === 'MusterDrainForgotten') ||
+    (forgotten && name === 'MusterDrainForgotten') || (avoided && name === 'MusterInstanceAvoided') ||
     (preserves && name === 'MusterInstancesPreserved') || (service && services.includes(service)));
   for (const problem of about) {
     problem.text = [problem.text, ' ', alertLink(alert)];
@@ -159,6 +160,7 @@ export async function loadProblems({ summary, outages, failing, scopes, cluster 
   for (const item of flaps) {
     merge(problems, { ...item, flaps: true }, ({ whole, service }) => whole && service === item.service);
   }
+  problems.push(...avoidedItems(cluster.avoided).slice(0, ROWS).map((item) => ({ ...item, avoided: true })));
   problems.push(...forgottenHosts(cluster.drains).map((host) => ({ ...drainItem(host), forgotten: true })));
   for (const host of overdue) {
     // One silent instance says nothing about its host that its own item lacks.

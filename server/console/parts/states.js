@@ -29,6 +29,8 @@ export const LOOKS = {
   ended: { tone: 'bad', icon: 'removed', word: 'Ended' },
   degraded: { tone: 'warn', icon: 'warning', word: 'Degraded' },
   flapping: { tone: 'warn', icon: 'changed', word: 'Flapping' },
+  avoided: { tone: 'warn', icon: 'warning', word: 'Avoided' },
+  split: STATES.out_of_service,
   failed_over: { tone: 'bad', icon: 'reserve', word: 'Failed over' },
   on_reserve: { tone: 'warn', icon: 'reserve', word: 'On reserve' },
   reduced: { tone: 'paused', icon: 'paused', word: 'Reduced' },
@@ -134,6 +136,9 @@ export function whySentence(instance, { cause, since, by }) {
         stopped(instance.unreachable?.reason ?? 'no reason given')];
     case 'idle_reserve':
       return ['It is a reserve, which gets calls only while too few preferred instances work.'];
+    case 'split':
+      return ['The split of its service gives no calls to ',
+        instance.metadata.version ? `the version ${instance.metadata.version}.` : 'instances without a version.'];
     case 'check_pending':
       return ['Its check has had no result yet.'];
     case 'suspected':
@@ -152,8 +157,12 @@ export function whySentence(instance, { cause, since, by }) {
   }
 }
 
-/** The lease of an unreachable instance is late too, which tells nothing more. @param {Instance} instance */
-export const causesOf = ({ why, unreachable }) => why.filter(({ cause }) => !(unreachable && cause === 'late'));
+/** The lease of an unreachable instance is late too, which tells nothing more. A split keeps an instance out of
+ * service even after its other causes have ended. @param {Instance} instance @returns {Why[]} */
+export const causesOf = ({ why, unreachable, share, status }) => [
+  ...why.filter(({ cause }) => cause !== 'split' && !(unreachable && cause === 'late')),
+  ...(share?.percent === 0 && status !== 'UP' ? [{ cause: 'split', since: null, by: null }] : []),
+];
 
 /** @param {Instance} instance @param {import('../lib/documents.js').ServiceState} [service] if the page says since
  *   when that is out. A check's first timeout is a little earlier, and a second time would only confuse. */
@@ -185,6 +194,9 @@ export function gauge(states) {
   return h(sizeOf(states) > PIPS_MAX ? 'span.gauge' : 'span.gauge.pips', { 'aria-hidden': 'true' },
     Object.entries(parts).map(([tone, n]) => n > 0 && h(`i.${tone}`, { style: `--count: ${n}` })));
 }
+
+/** While its service has a split, the metadata `weight` is a computed one. @param {Instance} instance */
+export const ownWeight = ({ share, metadata }) => weightOf(share ? share.own_weight : metadata.weight);
 
 /** The weight that muster's clients use. @param {unknown} text from the metadata */
 export function weightOf(text) {
