@@ -46,7 +46,8 @@ int list_deregistrations(const Session& session, const std::vector<Document>& ro
 [[noreturn]] void nothing_to_restore(const Arguments& arguments, const std::string& what) {
   const bool is_filtered = arguments.has("--by") || arguments.has("--since");
   throw Failure(exit_failed, "there is no " + std::string(is_filtered ? "such " : "") + "deregistration" + what +
-                                 " to undo; nothing was changed. `muster restore` lists those of the last hour");
+                                 " to undo; nothing was changed. `muster restore` lists those of the last hour, apart "
+                                 "from restored instances that await their heartbeat");
 }
 
 /// Leaves only the named instances in the batch. One that is registered is kept, so that the command can be repeated.

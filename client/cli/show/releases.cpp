@@ -47,7 +47,7 @@ Document with_avoided_services(Session& session, const Document& summary, const 
   std::set<std::string> names;
   for (const Document& one : avoided.items()) names.insert(one["service"].text());
   if (names.empty()) return summary;
-  Document counts = summary["service_states"];
+  Document counts = summary["service_states"] ? summary["service_states"] : summary["health"];
   const auto add = [&](const std::string& state, std::int64_t number) {
     counts = counts.with(state, Document::whole(counts[state].number() + number));
   };

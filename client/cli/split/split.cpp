@@ -133,7 +133,7 @@ int set_split(Session& session, const Arguments& arguments, const Shares& named,
   note_consequences(earlier, split, named, versions);
   check_split_write(*response);
   if (!waits) return exit_done;
-  note("the split is set: " + shares_text(split));
+  note("the split is set; waiting for the verdict");
   return await_split(session, split, *timeout);
 }
 

@@ -36,10 +36,8 @@ std::optional<std::string> failure_in_split(const Document& split) {
     if (verdict.is("failing")) failures.push_back(name + " is failing, and keeps its share, since there is no guard");
     is_open = is_open || (verdict && !verdict.is("passed"));
   }
-  if (failures.empty()) return is_open ? std::nullopt : std::optional<std::string>("");
-  std::vector<std::string> notes;
-  for (const Document& sentence : split["notes"].items()) notes.push_back(sentence.text());
-  return joined({joined(failures, "; "), joined(notes, " ")}, ": ");
+  if (failures.empty() && is_open) return std::nullopt;
+  return joined(failures, "; ");
 }
 
 /// `2.0 is pending after 120 calls, of which 3 failed`.

@@ -65,9 +65,9 @@ class Restore(CommandTest):
         register(self.node, "orders", "o1", incarnation=7)
         self.assertIn("`muster restore SERVICE ID`", self.muster("cancel", "orders", "o1", "--force").stderr)
         self.assertRegex(self.muster("restore").stdout, r"\norders +o1 .* alice +with its next heartbeat\n")
-        for _ in range(2):
-            self.assertIn("return with their next heartbeat, if they still run: orders o1",
-                          self.muster("restore", "orders", "o1").stderr)
+        self.assertIn("return with their next heartbeat, if they still run: orders o1",
+                      self.muster("restore", "orders", "o1").stderr)
+        self.assertIn("await their heartbeat", self.muster("restore", "orders", "o1", code=1).stderr)
         renewal = self.node.put(path("orders", "o1") + "/renew?incarnation=7")
         self.assertEqual(renewal.json()["replacement"], "restored")
 

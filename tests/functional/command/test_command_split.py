@@ -162,9 +162,8 @@ class Waiting(WithOrders):
     def test_it_gives_the_reason_of_the_guard(self) -> None:
         waiting = self.start_waiting("2.0=5", "--guard")
         self.report_until("taken_back", failures=100)
-        reason = self.ends(waiting, 1)
-        self.assertIn("the guard has taken back 2.0 of orders", reason)
-        self.assertIn(self.node.get(SPLIT).json()["notes"][0], reason)
+        self.assertIn("the guard has taken back 2.0 of orders", self.ends(waiting, 1))
+        self.assertIn(self.node.get(SPLIT).json()["notes"][0], waiting.text())
 
     def test_a_version_fails_without_the_guard_too(self) -> None:
         waiting = self.start_waiting("2.0=5")
