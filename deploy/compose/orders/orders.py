@@ -13,6 +13,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../
 import muster  # noqa: E402  pylint: disable=wrong-import-position
 
 ID = os.environ.get("INSTANCE") or "orders-" + socket.gethostname()
+VERSION = os.environ.get("ORDERS_VERSION", "1.0")
+BAD_VERSION = "2.0"  # it fails every call, although it renews its lease and passes its health check
 
 
 class Server(http.server.ThreadingHTTPServer):
@@ -28,7 +30,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         url = urllib.parse.urlsplit(self.path)
-        if url.path == "/orders":
+        if url.path == "/orders" and VERSION == BAD_VERSION:
+            self.answer(500, "This version has a bug.")
+        elif url.path == "/orders":
             item = urllib.parse.parse_qs(url.query).get("item", [""])[0]
             self.server.answers += 1
             self.answer(200, json.dumps({"by": ID, "count": zlib.crc32(item.encode()) % 50}), "application/json")
@@ -57,7 +61,8 @@ def main():
     server = Server((host, int(port)), Handler)
     client = muster.Client(drain_ms=3000)  # callers poll every second, so they notice the drain in this time
     client.close_on_sigterm(then=server.shutdown)
-    server.me = client.register("orders", ID, port=server.server_port, interval_s=2, duration_s=6)
+    server.me = client.register("orders", ID, port=server.server_port, metadata={"version": VERSION},
+                                interval_s=2, duration_s=6)
     server.me.up()
     server.serve_forever(poll_interval=0.1)
 

@@ -76,6 +76,7 @@ class Walk:
         self.step("kill all nodes, restart shop", steps.kill_all_and_restart_the_shop, away=True)
         self.step("cut one off", steps.cut_one_off)
         self.step("drain one, end the drain", steps.drain_one)
+        self.step("release a bad version", steps.release_a_bad_version, repeated=True)
         self.step("lose a zone", steps.lose_a_zone, repeated=True)
         self.step("scale prices: 3, 5, 2, 3", steps.scale)
         self.step("crash one of orders", steps.crash_an_instance, repeated=True)

@@ -56,7 +56,7 @@ class Processes:
         for name in wanted:
             wait_for(name)
 
-    def start(self, name, number=1):
+    def start(self, name, number=1, **variables):
         service = self.place.services[name]
         command = self.place.command(service, number)
         if shutil.which(command[0]) is None:
@@ -66,8 +66,8 @@ class Processes:
         command = self.place.network.inside(address, command)
         with open(self.log_of(name, number), "ab") as log, endings.held():
             self.running[name, number] = subprocess.Popen(
-                command, env=self.place.environment(service, number), cwd=self.place.folder, stdin=subprocess.DEVNULL,
-                stdout=log, stderr=log, start_new_session=True)
+                command, env=self.place.environment(service, number) | variables, cwd=self.place.folder,
+                stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
 
     def log_of(self, name, number=1):
         return self.logs / f"{name}-{number}"

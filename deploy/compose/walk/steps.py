@@ -15,6 +15,7 @@ LEASE_SECONDS = 6        # the lease duration of prices, orders and shop
 SOON_SECONDS = 15        # the time limit for a poll, a quarantine or the end of a lease, enough for a busy machine
 ZONE_SECONDS = 15        # README.md promises that the instances of a lost zone are not UP after this time
 DOWN_SECONDS = 2         # for a killed container, on a busy machine; its lease would last at least 4 s more
+GUARD_SECONDS = 60       # README.md promises that the guard takes a bad version back within this time
 NODES = ("node1", "node2", "node3")
 
 
@@ -215,6 +216,21 @@ class Steps:
         self.ask("node3", "DELETE", path)
         eventually(SOON_SECONDS, lambda: self.answered("orders", "orders-1") > before, "calls of orders-1")
         self.say("the drain is ended through node3; orders-1 is called again")
+        self.all_is_well()
+
+    def release_a_bad_version(self) -> None:
+        path = "/v1/services/orders/split"
+        self.ask("node1", "PUT", path, {"shares": {"2.0": 10}, "guard": True})
+        self.processes.start("orders", 9, ORDERS_VERSION="2.0")
+        self.processes.wait_until_healthy("orders", 9)
+        self.say("orders-9 runs the version 2.0, which has a share of 10 % and fails every call")
+        eventually(GUARD_SECONDS, lambda: self.ask("node2", "GET", path)["versions"][0]["verdict"] == "taken_back",
+                   "the guard taking 2.0 back")
+        self.say(" ".join(self.ask("node2", "GET", path)["notes"]))
+        eventually(SOON_SECONDS, lambda: self.listed("orders")["orders-9"] == "OUT_OF_SERVICE",
+                   "orders-9 out of service")
+        self.processes.stop(("orders", 9))
+        self.ask("node3", "DELETE", path)
         self.all_is_well()
 
     def lose_a_zone(self):
