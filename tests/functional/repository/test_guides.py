@@ -210,7 +210,7 @@ class Guides(unittest.TestCase):
     def deploy_and_maintain(self) -> None:
         self.shell("cp /etc/muster/node.pem .")
         self.environment["TOKEN"] = self.shell("cat ~/shop-ci.token").strip()
-        self.follow("deploying-services", token="shop-ci")
+        self.follow("deploying-services#Replace one instance after the other", token="shop-ci")
         self.follow("host-maintenance", token="alice")
 
     def change_a_setting(self) -> None:
