@@ -59,6 +59,16 @@ class Splits(ConsoleTest):
         tab.sees("Ended the split of orders.", absent=["Pending"])
         self.assertEqual(self.node.get(SPLIT).status, 404)
 
+    def test_a_guarded_canary_is_rolled_back_by_its_share_alone(self) -> None:
+        done(self.node.put(SPLIT, {"shares": {"2.0": 5}, "guard": True}))
+        tab = self.open(PAGE, "Pending")
+        tab.click("Split…")
+        tab.fill("Share of 2.0", "0")
+        tab.click("Set split")
+        tab.sees("Set the split of orders.")
+        self.assertEqual(self.instance("orders", "o3")["status"], "OUT_OF_SERVICE")
+        tab.go("#/events", "Split set orders")
+
     def test_mistakes_are_explained_and_leaving_no_calls_needs_a_tick(self) -> None:
         tab = self.open(PAGE, "o3")
         tab.click("Split…")

@@ -69,7 +69,10 @@ function setSplit(service) {
     return Object.fromEntries(entries.map(([one, text]) => [one, typedShare(one, text)]));
   };
   const submit = () => {
-    const body = { shares: wantedShares(), guard: typed.guard, force: leavesNoCalls };
+    const shares = wantedShares();
+    // A rollback or a switch leaves the guard nothing to compare, and must not fail for the tick of the canary before.
+    const guard = typed.guard && Object.values(shares).some((share) => share > 0 && share < 100);
+    const body = { shares, guard, force: leavesNoCalls };
     return dialog.ifUnchanged(async () => {
       try {
         await write('PUT', splitPath(service), body);

@@ -44,6 +44,7 @@ export const CAUSES = {
 };
 
 const OUTAGE_CAUSES = ['outage_began', 'outage_ended', 'failover_began', 'failover_ended'];
+const SPLIT_CAUSES = ['split_set', 'split_ended', 'version_taken_back'];
 
 /** Whether an outage or a failover of a service begins or ends with it. @param {RegistryEvent} event */
 const isOutageEvent = ({ cause }) => OUTAGE_CAUSES.includes(cause);
@@ -149,7 +150,7 @@ function entry(event, { named = true, brief = false }) {
   const subject = service && id
     ? [named && link(instanceHref({ service, id }), instanceText({ service, id })),
       event.reserve && h('span.port', null, ' (reserve)')]
-    : isOutageEvent(event) ? link(serviceHref(name), serviceText(name))
+    : isOutageEvent(event) || SPLIT_CAUSES.includes(event.cause) ? link(serviceHref(name), serviceText(name))
       : event.cause.startsWith('node_') ? name : scopeText(event);
   return h(`li.${tone}`, { key: `${event.number} ${event.at} ${event.cause}` },
     at(event.at),
