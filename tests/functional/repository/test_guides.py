@@ -210,7 +210,8 @@ class Guides(unittest.TestCase):
     def deploy_and_maintain(self) -> None:
         self.shell("cp /etc/muster/node.pem .")
         self.environment["TOKEN"] = self.shell("cat ~/shop-ci.token").strip()
-        self.follow("deploying-services#Replace one instance after the other", token="shop-ci")
+        for heading in "Replace one instance after the other", "Send one instance fewer calls":
+            self.follow(f"deploying-services#{heading}", token="shop-ci")
         self.follow("host-maintenance", token="alice")
 
     def change_a_setting(self) -> None:

@@ -83,6 +83,7 @@ class ReleaseGuides(CommandTest):
         self.check(end)
 
         guarded, by_hand = steps(ROLLBACK)
+        self.start_version(BAD_VERSION)
         self.check(guarded, code=1, canary=BAD_VERSION)
         self.start_version("2.2")
         self.check(by_hand)
