@@ -18,6 +18,7 @@ import java.util.function.LongSupplier;
  */
 final class Balancer {
   private static final int WARM_UP_STEPS = 10;
+  private static final Runnable NO_NEWS = () -> {};
 
   final ServiceTraffic service = new ServiceTraffic();
   private final String zone;
@@ -25,6 +26,7 @@ final class Balancer {
   private final LongSupplier clock;
   private final DoubleSupplier random;
   private final BiConsumer<InstanceKey, Duration> onEjection;
+  private final CallListener listener;
   private final Policies policies;
   private final Ejections ejections;
   private final AtomicLong lastPickAt = new AtomicLong();
@@ -36,12 +38,13 @@ final class Balancer {
 
   /** The clock gives nanoseconds from 0, and `random` numbers from 0 to below 1. `onEjection` runs without the lock. */
   Balancer(BalancerProperties settings, LongSupplier clock, DoubleSupplier random,
-      BiConsumer<InstanceKey, Duration> onEjection) {
+      BiConsumer<InstanceKey, Duration> onEjection, CallListener listener) {
     this.zone = settings.zone();
     this.warmUpStep = settings.warmUp().toNanos() / WARM_UP_STEPS;
     this.clock = clock;
     this.random = random;
     this.onEjection = onEjection;
+    this.listener = listener;
     this.policies = new Policies(random);
     this.ejections = new Ejections(settings, random, () -> version++);
   }
@@ -102,25 +105,25 @@ final class Balancer {
 
   /** Only the first outcome of a call counts. */
   void end(Call call, Outcome outcome) {
-    Duration ejection;
+    Runnable announcement;
     synchronized (this) {
       if (call.hasEnded()) {
         return;
       }
       long now = clock.getAsLong();
-      ejection = learn(call.target, call.slot, call.end(outcome, now), call.wasThrottled(), now);
+      announcement = learn(call.target, call.slot, call.end(outcome, now), call.wasThrottled(), now);
     }
-    announce(call.target.key(), ejection);
+    announcement.run();
   }
 
   /** Records the outcome of a call whose length is not known. It ignores an instance that is not listed. */
   void report(InstanceKey key, Outcome outcome) {
-    Duration ejection;
+    Runnable announcement;
     synchronized (this) {
       InstanceState target = target(key);
-      ejection = target == null ? null : learn(target, InstanceState.NO_SLOT, outcome, false, clock.getAsLong());
+      announcement = target == null ? NO_NEWS : learn(target, InstanceState.NO_SLOT, outcome, false, clock.getAsLong());
     }
-    announce(key, ejection);
+    announcement.run();
   }
 
   /** Null if the instance is not listed. */
@@ -128,10 +131,10 @@ final class Balancer {
     return targets.get(key);
   }
 
-  /** Returns the length of the ejection that this outcome begins, or null. */
-  private Duration learn(InstanceState target, int slot, Outcome outcome, boolean wasThrottled, long now) {
+  /** Returns what tells others of this outcome. Run it without the lock. */
+  private Runnable learn(InstanceState target, int slot, Outcome outcome, boolean wasThrottled, long now) {
     if (!outcome.isEvidence()) {
-      return null;
+      return NO_NEWS;
     }
     target.traffic.addResult(outcome.isFailure() || wasThrottled, now);
     target.traffic.endedAt = now;
@@ -145,13 +148,27 @@ final class Balancer {
     boolean isSameBadKey = badSlot != InstanceState.NO_SLOT && badSlot == target.badSlot;
     target.badSlot = badSlot;
     boolean ejects = !isSameBadKey && ejections.judge(target, outcome.isFailure(), now);
-    return ejects ? Duration.ofNanos(target.ejection.until() - now) : null;
+    return ejects || target.endpoint.share() != null ? announcement(target, outcome, ejects, now) : NO_NEWS;
   }
 
-  private void announce(InstanceKey key, Duration ejection) {
-    if (ejection != null) {
-      onEjection.accept(key, ejection);
-    }
+  private Runnable announcement(InstanceState target, Outcome outcome, boolean ejects, long now) {
+    Endpoint endpoint = target.endpoint;
+    long until = ejects ? target.ejection.until() : now;
+    return () -> {
+      if (ejects) {
+        onEjection.accept(endpoint.key(), Duration.ofNanos(until - now));
+      }
+      if (endpoint.service() != null && endpoint.share() != null) {
+        listener.ended(endpoint.service(), endpoint.share().version(), outcome.isFailure());
+      }
+      if (endpoint.service() != null && ejects) {
+        listener.ejected(endpoint.service(), endpoint.key().id(), () -> isAvoided(target, until));
+      }
+    };
+  }
+
+  private synchronized boolean isAvoided(InstanceState target, long until) {
+    return ejections.isAvoided(target, until, clock.getAsLong());
   }
 
   /** Sets the weights of this moment of the warm-up, and when they change next. */

@@ -67,7 +67,8 @@ public final class DefaultReplacer implements BeanFactoryPostProcessor {
     return new MusterLoadBalancer(service, settings,
         () -> beans.getBeanProvider(ServiceInstanceListSupplier.class)
             .getIfAvailable(NoopServiceInstanceListSupplier::new),
-        () -> System.nanoTime() - start, HAS_MICROMETER ? Metrics.ejectionCounter(service, beans) : () -> {});
+        () -> System.nanoTime() - start, HAS_MICROMETER ? Metrics.ejectionCounter(service, beans) : () -> {},
+        beans.getBeanProvider(CallListener.class).getIfUnique(() -> CallListener.NONE));
   }
 
   /** A class of its own, which is loaded only if the application has Micrometer. */

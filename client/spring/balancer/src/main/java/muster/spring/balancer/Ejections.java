@@ -68,11 +68,16 @@ final class Ejections {
     }
     if (state.failures >= failuresToEject) {
       if (standsOut(state, now)) {
-        eject(state, now);
+        eject(state, target.endpoint.share(), now);
       }
       spareIfAllFail(now);
     }
     return target.isEjected(now);
+  }
+
+  /** Whether its ejection with this end lasts, or has just ended without a success since. */
+  boolean isAvoided(InstanceState target, long until, long now) {
+    return target.isListed && target.ejection != null && target.ejection.until == until && now < until + firstLength;
   }
 
   /** Whether it is ejected, or has failed at least so many times in a row, and recently. */
@@ -101,9 +106,11 @@ final class Ejections {
     return othersWork && Math.pow(failures / (calls + 1), suspect.failures) <= CHANCE_MAX;
   }
 
-  private void eject(State state, long now) {
-    state.length = Math.min(state.length == 0 ? firstLength : 2 * state.length, longest);
-    state.failures = failuresToEject - 1;
+  /** The nodes can judge a guarded version only by calls that fail, so it returns soon, and for a whole row of them. */
+  private void eject(State state, Share share, long now) {
+    boolean isGuarded = share != null && share.isGuarded();
+    state.length = Math.min(state.length == 0 || isGuarded ? firstLength : 2 * state.length, longest);
+    state.failures = isGuarded ? 0 : failuresToEject - 1;
     state.spared = false;
     state.until = now + Math.round(state.length * (0.8 + 0.4 * random.getAsDouble()));
     onChange.run();

@@ -1,5 +1,6 @@
 package muster.spring.balancer;
 
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
@@ -28,8 +29,8 @@ final class Endpoints {
   static Endpoint read(ServiceInstance instance) {
     Map<String, String> metadata = metadataOf(instance);
     String zone = metadata.get(metadata.containsKey("zone") ? "zone" : "nacos.cluster");
-    return new Endpoint(keyOf(instance), incarnationOf(instance), weightOf(instance).orElse(USUAL_WEIGHT),
-        Objects.requireNonNullElse(zone, ""));
+    return new Endpoint(keyOf(instance), serviceOf(instance), incarnationOf(instance),
+        weightOf(instance).orElse(USUAL_WEIGHT), Objects.requireNonNullElse(zone, ""), Share.read(metadata));
   }
 
   /** Empty if it cannot be read. */
@@ -54,6 +55,14 @@ final class Endpoints {
 
   private static Map<String, String> metadataOf(ServiceInstance instance) {
     return Objects.requireNonNullElse(instance.getMetadata(), Map.of());
+  }
+
+  /** Calls name a VIP address, which several of Eureka's applications can have. */
+  private static String serviceOf(ServiceInstance instance) {
+    if (HAS_EUREKA && instance instanceof EurekaServiceInstance eureka && eureka.getServiceId() != null) {
+      return eureka.getServiceId().toLowerCase(Locale.ROOT);
+    }
+    return null;
   }
 
   /** Only Eureka's client tells it. With the others, a restart shows only as an absence from the list. */

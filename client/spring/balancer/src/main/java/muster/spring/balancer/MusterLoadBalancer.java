@@ -52,14 +52,15 @@ final class MusterLoadBalancer
 
   /** The clock gives nanoseconds from 0. */
   MusterLoadBalancer(String service, BalancerProperties settings, Supplier<ServiceInstanceListSupplier> supplier,
-      LongSupplier clock, Runnable countEjection) {
+      LongSupplier clock, Runnable countEjection, CallListener listener) {
     this.service = service;
     this.settings = settings;
     this.keyHeader = settings.service(service).keyHeader();
     this.supplier = SingletonSupplier.of(supplier);
     this.clock = clock;
     this.countEjection = countEjection;
-    this.balancer = new Balancer(settings, clock, () -> ThreadLocalRandom.current().nextDouble(), this::announce);
+    this.balancer =
+        new Balancer(settings, clock, () -> ThreadLocalRandom.current().nextDouble(), this::announce, listener);
     this.roster = new Roster(service, balancer, clock);
     this.watchdog = new Watchdog(service, settings, clock);
   }

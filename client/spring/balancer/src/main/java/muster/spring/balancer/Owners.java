@@ -5,17 +5,21 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.zip.CRC32;
 
 /**
  * The policy consistent_hash: rendezvous hashing with weights. All languages compute the same numbers, which
- * client/CONTRACT.md explains. An int stands for an unsigned word.
+ * client/CONTRACT.md explains. The owners are instances, or the groups of a split. An int stands for an unsigned word.
  */
-final class Owners {
+final class Owners<T> {
   private static final int SLOT_MASK = (1 << 20) - 1;
   /** How many other slots are tried if the owner of a key cannot be used. */
   private static final int SLOT_TRIES = 32;
@@ -25,19 +29,25 @@ final class Owners {
   private static final long[] LOGS = IntStream.rangeClosed(0, 1024)
       .mapToLong(i -> Math.round(StrictMath.log(1 + i / 1024.0) / StrictMath.log(2) * 0x1p32)).toArray();
 
-  private final List<InstanceState> candidates;
+  private final List<T> candidates;
   /** For each candidate, the first two words of the SHA-256 of its id. */
   private final long[] digests;
+  private final int[] weights;
   private final boolean hasEqualWeights;
 
-  Owners(List<InstanceState> candidates) {
+  Owners(List<T> candidates, Function<T, String> id, ToIntFunction<T> weight) {
     this.candidates = candidates;
+    this.digests = candidates.stream().map(id).mapToLong(Owners::digest).toArray();
+    this.weights = candidates.stream().mapToInt(weight).toArray();
+    this.hasEqualWeights = Arrays.stream(weights).allMatch(one -> one == weights[0]);
+  }
+
+  static Owners<InstanceState> of(List<InstanceState> candidates) {
     // Of instances that share an id, as Consul's may, the first would own all their keys.
     Map<String, Long> uses =
         candidates.stream().collect(Collectors.groupingBy(one -> one.key().id(), Collectors.counting()));
-    this.digests = candidates.stream().map(InstanceState::key)
-        .mapToLong(key -> digest(uses.get(key.id()) == 1 ? key.id() : key.id() + "@" + key.address())).toArray();
-    this.hasEqualWeights = candidates.stream().allMatch(one -> one.fullWeight() == candidates.get(0).fullWeight());
+    Function<InstanceKey, String> id = key -> uses.get(key.id()) == 1 ? key.id() : key.id() + "@" + key.address();
+    return new Owners<>(candidates, id.compose(InstanceState::key), InstanceState::fullWeight);
   }
 
   static int slotOf(String key) {
@@ -56,33 +66,29 @@ final class Owners {
   }
 
   /** If the slot's owner is not usable, that of another slot counts, so that its keys spread over all others. */
-  InstanceState usableOwner(int slot, Pool usable) {
+  T usableOwner(int slot, Predicate<T> isUsable) {
     for (int attempt = 0; attempt <= SLOT_TRIES; attempt++) {
-      InstanceState owner = owner(attempt == 0 ? slot : mix(slot + attempt * SLOT_STEP) & SLOT_MASK);
-      if (usable.contains(owner)) {
+      T owner = owner(attempt == 0 ? slot : mix(slot + attempt * SLOT_STEP) & SLOT_MASK);
+      if (isUsable.test(owner)) {
         return owner;
       }
     }
-    return usable.targets().get(0);
+    return candidates.stream().filter(isUsable).findFirst().orElseThrow();
   }
 
-  private InstanceState owner(int slot) {
+  private T owner(int slot) {
     int best = 0;
     long nearest = 0;
     for (int at = 0; at < digests.length; at++) {
       int mixed = mix(mix(slot ^ (int) (digests[at] >>> 32)) + (int) digests[at]);
       int value = mixed == 0 ? 1 : mixed;
       long from = hasEqualWeights ? -Integer.toUnsignedLong(value) : distance(value);
-      if (at == 0 || (hasEqualWeights ? from < nearest : from * weight(best) < nearest * weight(at))) {
+      if (at == 0 || (hasEqualWeights ? from < nearest : from * weights[best] < nearest * weights[at])) {
         best = at;
         nearest = from;
       }
     }
     return candidates.get(best);
-  }
-
-  private int weight(int at) {
-    return candidates.get(at).fullWeight();
   }
 
   /** The last step of MurmurHash3. */

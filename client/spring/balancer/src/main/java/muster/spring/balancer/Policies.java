@@ -8,9 +8,13 @@ final class Policies {
   /** Of a suspect with other instances. */
   private static final int COMPARISONS = 8;
   private static final double TWICE_AS_BUSY = 2;
+  /** The golden ratio less one. Its multiples spread evenly, so a share is met after few calls. */
+  private static final double SPLIT_STEP = 0.6180339887498949;
 
   private final DoubleSupplier random;
   private boolean hasFailedSincePick;
+  /** Where the last first attempt fell among the shares of a split, from 0 to below 1. */
+  private double splitPoint = Double.NaN;
 
   Policies(DoubleSupplier random) {
     this.random = random;
@@ -23,15 +27,29 @@ final class Policies {
   /** The selection must have a usable instance. `tried` is null for a first attempt. */
   InstanceState pick(Selection among, Choice choice, InstanceKey tried, Evidence known) {
     Pool usable = tried == null ? among.usable() : among.usableAfter(tried);
+    if (among.split() != null) {
+      return pick(groupFor(among.split(), choice, usable, tried != null), choice, tried, known);
+    }
     return switch (choice.policy()) {
       // A retry takes no turn: else all first attempts could go to the same instance.
       case AUTOMATIC -> tried != null || skipsTurn(known) ? unlessHarmful(usable.draw(random), usable, known)
           : inTurn(among, known);
-      case CONSISTENT_HASH -> among.owners().usableOwner(choice.slot(), usable);
+      case CONSISTENT_HASH -> among.owners().usableOwner(choice.slot(), usable::contains);
       case LEAST_ACTIVE -> lessActive(usable);
       case ROUND_ROBIN -> smoothlyByWeight(usable.targets());
       case RANDOM -> usable.draw(random);
     };
+  }
+
+  private Selection groupFor(Split split, Choice choice, Pool usable, boolean isRetry) {
+    if (choice.policy() == Policy.CONSISTENT_HASH) {
+      return split.ownerOf(choice.slot(), usable);
+    }
+    if (isRetry) {
+      return split.at(random.getAsDouble(), usable);
+    }
+    splitPoint = ((Double.isNaN(splitPoint) ? random.getAsDouble() : splitPoint) + SPLIT_STEP) % 1;
+    return split.at(splitPoint, usable);
   }
 
   private InstanceState inTurn(Selection among, Evidence known) {

@@ -51,7 +51,7 @@ class AttemptsTest {
         .mapToObj(number -> new DefaultServiceInstance("i" + number, "orders", "127.0.0.1", 1 + number, false))
         .toArray(ServiceInstance[]::new);
     return new MusterLoadBalancer("orders", Settings.of(settings),
-        () -> ServiceInstanceListSuppliers.from("orders", instances), () -> 0, () -> {});
+        () -> ServiceInstanceListSuppliers.from("orders", instances), () -> 0, () -> {}, CallListener.NONE);
   }
 
   private static final class Breaking extends AbstractClientHttpRequest implements StreamingHttpOutputMessage {

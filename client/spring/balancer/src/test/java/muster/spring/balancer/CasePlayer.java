@@ -13,6 +13,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.DoubleSupplier;
 import java.util.stream.Collectors;
+import org.springframework.cloud.client.DefaultServiceInstance;
 
 /** A balancer with a manual clock, and the fields that the steps of several files in client/testdata have. */
 final class CasePlayer {
@@ -30,7 +31,8 @@ final class CasePlayer {
         settings.add(entry.getKey().replace("_ms", "").replace('_', '-') + "=" + entry.getValue().asText()
             + (entry.getKey().endsWith("_ms") ? "ms" : "")));
     DoubleSupplier random = generator == null ? () -> fixedRandom : generator::nextDouble;
-    balancer = new Balancer(Settings.of(settings.toArray(String[]::new)), () -> now, random, (key, length) -> {});
+    balancer = new Balancer(Settings.of(settings.toArray(String[]::new)), () -> now, random, (key, length) -> {},
+        CallListener.NONE);
     prepare(one);
   }
 
@@ -41,6 +43,13 @@ final class CasePlayer {
   static Choice choice(JsonNode step, String usualPolicy, String usualKey) {
     Policy policy = Policy.valueOf(step.path("policy").asText(usualPolicy).toUpperCase(Locale.ROOT));
     return policy == Policy.CONSISTENT_HASH ? Choice.ofKey(step.path("key").asText(usualKey)) : Choice.of(policy);
+  }
+
+  /** An instance that has this metadata. */
+  static Endpoint read(JsonNode metadata) {
+    Map<String, String> texts = new HashMap<>();
+    metadata.properties().forEach(entry -> texts.put(entry.getKey(), entry.getValue().asText()));
+    return Endpoints.read(new DefaultServiceInstance("a", "s", "h", 80, false, texts));
   }
 
   static List<String> texts(JsonNode array) {
@@ -99,9 +108,10 @@ final class CasePlayer {
       boolean hasPort = !fields.path("port").isNull() || fields.has("secure_port");
       if (fields.path("status").asText("UP").equals("UP") && !fields.path("address").isNull() && hasPort) {
         InstanceKey key = new InstanceKey(entry.getKey(), "10.0.0.1", fields.path("port").asInt(80));
-        int weight = fields.isNumber() ? fields.asInt() : fields.path("weight").asInt(100);
-        listed.put(key.id(),
-            new Endpoint(key, fields.path("incarnation").asLong(), weight, fields.path("zone").asText()));
+        Endpoint stated = read(fields.path("metadata"));
+        int weight = fields.isNumber() ? fields.asInt() : fields.path("weight").asInt(stated.weight());
+        listed.put(key.id(), new Endpoint(key, null, fields.path("incarnation").asLong(), weight,
+            fields.path("zone").asText(), stated.share()));
       }
     });
     balancer.update(listed.values());

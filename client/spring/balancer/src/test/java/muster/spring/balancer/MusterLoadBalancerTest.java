@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -45,6 +46,7 @@ class MusterLoadBalancerTest {
   private static final ServiceInstance B = instance("b");
   private static final ServiceInstance C = instance("c");
 
+  private final Heard heard = new Heard();
   private long now;
   private int ejections;
   private int listings;
@@ -73,6 +75,28 @@ class MusterLoadBalancerTest {
     }
   }
 
+  private static final class Heard implements CallListener {
+    final List<String> calls = new ArrayList<>();
+    final Map<String, BooleanSupplier> ejections = new HashMap<>();
+
+    @Override
+    public void ended(String service, String version, boolean hasFailed) {
+      calls.add(service + " " + version + (hasFailed ? " failed" : " worked"));
+    }
+
+    @Override
+    public void ejected(String service, String id, BooleanSupplier isAvoided) {
+      ejections.put(id + " of " + service, isAvoided);
+    }
+  }
+
+  /** An instance of Eureka's application SHOP, which has the VIP address orders. */
+  private static ServiceInstance ofShop(String id, String... metadata) {
+    return new EurekaServiceInstance(InstanceInfo.Builder.newBuilder().setAppName("SHOP").setVIPAddress("orders")
+        .setInstanceId(id).setHostName(id).setLastDirtyTimestamp(1).setMetadata(instance(id, metadata).getMetadata())
+        .build());
+  }
+
   private static ServiceInstance instance(String id, String... metadata) {
     Map<String, String> pairs = new HashMap<>();
     Stream.of(metadata).forEach(pair -> pairs.put(pair.split("=")[0], pair.split("=")[1]));
@@ -96,7 +120,7 @@ class MusterLoadBalancerTest {
   private MusterLoadBalancer balancer(String... settings) {
     String[] all = Stream.concat(Stream.of("connect-timeout=0", "dead-after=0"), Stream.of(settings))
         .toArray(String[]::new);
-    return new MusterLoadBalancer("orders", Settings.of(all), () -> supplier, () -> now, () -> ejections++);
+    return new MusterLoadBalancer("orders", Settings.of(all), () -> supplier, () -> now, () -> ejections++, heard);
   }
 
   private ServiceInstance choose(Request<Object> request) {
@@ -217,6 +241,75 @@ class MusterLoadBalancerTest {
   }
 
   @Test
+  void newSharesCountAtTheNextPickAndKeepAnEjection() {
+    failThrice(A);
+    whole = List.of(instance("a", "muster-share=90 others"), instance("b", "muster-share=90 others", "weight=1"),
+        instance("c", "muster-share=10 version", "version=2", "nacos.weight=100.0"));
+    Map<String, Integer> picks = picks(1000);
+    assertThat(picks).containsOnlyKeys("b", "c");
+    assertThat(picks.get("c")).isBetween(97, 103);
+    assertThat(ejections).isEqualTo(1);
+  }
+
+  @Test
+  void retriesStayInTheGroupOfTheirKeyWhileItHasAnotherInstance() {
+    balancer = balancer(HASHING);
+    whole = List.of(instance("a", "muster-share=50 others"), instance("b", "muster-share=50 others"),
+        instance("c", "muster-share=50 version", "version=2"));
+    Map<String, Integer> moves = new HashMap<>();
+    for (int user = 0; user < 100; user++) {
+      Request<Object> request = request("X-User", "user-" + user);
+      ServiceInstance first = choose(request);
+      ServiceInstance second = balancer.chooseOther(request, List.of(Endpoints.keyOf(first))).block();
+      moves.merge(first.getHost() + second.getHost(), 1, Integer::sum);
+    }
+    assertThat(moves).containsOnlyKeys("ab", "ba", "ca", "cb");
+  }
+
+  @Test
+  void retriesLeaveGroupsThatHaveNoOtherInstance() {
+    whole = List.of(instance("a", "muster-share=0.01 others"), instance("b", "muster-share=99.99 version"));
+    choose(request());
+    assertThat(picks(20, () -> request(whole.get(1), new HashMap<>()))).containsOnlyKeys("a");
+  }
+
+  @Test
+  void theListenerHearsOfCallsOnlyInSplitsAndByTheNameAtTheNodes() {
+    relist(ofShop("a"), ofShop("b"));
+    respond(request(), whole.get(0), 1, 500);
+    relist(ofShop("a", "muster-share=95 others", "version=1"), ofShop("b", "muster-share=5 guarded", "version=2"));
+    respond(request(), whole.get(0), 1, 404);
+    respond(request(), whole.get(1), 1, 503);
+    send(request(), whole.get(1), attempt -> Mono.never()).subscribe().dispose();
+    call(request(), whole.get(1), 1, 200);
+    assertThat(heard.calls).containsExactly("shop null worked", "shop 2 failed", "shop 2 worked");
+  }
+
+  @Test
+  void theListenerHearsNothingOfInstancesFromOtherClients() {
+    whole = List.of(instance("a", "muster-share=50 others"), instance("b", "muster-share=50 version"));
+    failThrice(whole.get(0));
+    assertThat(ejections).isEqualTo(1);
+    assertThat(heard.calls).isEmpty();
+    assertThat(heard.ejections).isEmpty();
+  }
+
+  @Test
+  void anInstanceIsAvoidedUntilItWorksOrLeavesOrOneMoreEjectionCouldHaveEnded() {
+    relist(Stream.of("a", "b", "c", "d", "e", "f").map(id -> ofShop(id)).toArray(ServiceInstance[]::new));
+    whole.subList(0, 3).forEach(this::failThrice);
+    Supplier<Stream<String>> avoided =
+        () -> heard.ejections.keySet().stream().filter(name -> heard.ejections.get(name).getAsBoolean());
+    now += 12_000_000_000L;
+    assertThat(avoided.get()).containsExactlyInAnyOrder("a of shop", "b of shop", "c of shop");
+    call(request(), whole.get(1), 1, 200);
+    relist(whole.stream().skip(1).toArray(ServiceInstance[]::new));
+    assertThat(avoided.get()).containsExactly("c of shop");
+    now += 9_000_000_000L;
+    assertThat(avoided.get()).isEmpty();
+  }
+
+  @Test
   void listsThatChangeInPlaceAreReadAgain() {
     whole = new ArrayList<>(List.of(A));
     picks(1);
@@ -247,7 +340,8 @@ class MusterLoadBalancerTest {
 
   @Test
   void onlyTheSelectionsThatWereUsedLastAreKept() {
-    Roster roster = new Roster("orders", new Balancer(Settings.of(), () -> 0, () -> 0, (key, length) -> {}), () -> 0);
+    Roster roster =
+        new Roster("orders", new Balancer(Settings.of(), () -> 0, () -> 0, (key, length) -> {}, heard), () -> 0);
     Selection unused = roster.offer(List.of(A, B)).selection();
     Selection used = roster.offer(List.of(A, C)).selection();
     for (int number = 0; number < Roster.SELECTIONS_MAX; number++) {

@@ -18,7 +18,6 @@ import java.util.Random;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
-import org.springframework.cloud.client.DefaultServiceInstance;
 
 /** Goal: the balancer follows the contract. Method: it plays each case of client/testdata that is about balancing. */
 class SharedCasesTest {
@@ -57,12 +56,25 @@ class SharedCasesTest {
 
   @TestFactory
   List<DynamicTest> weights() throws IOException {
-    return cases("weights", one -> {
-      Map<String, String> metadata = new HashMap<>();
-      one.get("metadata").properties().forEach(entry -> metadata.put(entry.getKey(), entry.getValue().asText()));
-      assertThat(Endpoints.read(new DefaultServiceInstance("a", "s", "h", 80, false, metadata)).weight())
-          .isEqualTo(one.get("weight").asInt());
+    return cases("weights",
+        one -> assertThat(CasePlayer.read(one.get("metadata")).weight()).isEqualTo(one.get("weight").asInt()));
+  }
+
+  @TestFactory
+  List<DynamicTest> splits() throws IOException {
+    return cases("splits", one -> {
+      switch (one.path("like").asText()) {
+        case "balancer" -> playBalancer(one);
+        case "shares" -> playShares(one);
+        default -> checkShare(CasePlayer.read(one.get("metadata")).share(), one.get("share"));
+      }
     });
+  }
+
+  private static void checkShare(Share share, JsonNode expected) {
+    Map<String, Object> found = share == null ? null
+        : Map.of("hundredths", share.hundredths(), "group", share.group(), "guarded", share.isGuarded());
+    assertThat(found).isEqualTo(new ObjectMapper().convertValue(expected, Map.class));
   }
 
   @TestFactory
@@ -82,25 +94,27 @@ class SharedCasesTest {
 
   @TestFactory
   List<DynamicTest> balancer() throws IOException {
-    return cases("balancer", one -> {
-      CasePlayer player = new CasePlayer(one, null);
-      for (JsonNode step : one.get("steps")) {
-        player.prepare(step);
-        repeat(step, "report", () -> player.balancer.report(player.key(step.get("report").asText()),
-            step.get("success").asBoolean() ? Outcome.SUCCESS : Outcome.NETWORK_ERROR));
-        Choice choice = CasePlayer.choice(step, "round_robin", null);
-        boolean secure = step.path("secure").asBoolean();
-        step.path("pick").forEach(id -> assertThat(player.pick(choice, secure)).as("%s", step).isEqualTo(id.asText()));
-        if (step.has("pick_error")) {
-          assertThat(player.pick(choice, secure)).isNull();
-        }
-        if (one.get("name").asText().equals(JUDGED_BY_PORT) && step.has("ejected") && step.get("ejected").isEmpty()) {
-          assertThat(player.ejected()).containsExactly("s1", "s2");
-        } else {
-          player.checkEjected(step);
-        }
+    return cases("balancer", SharedCasesTest::playBalancer);
+  }
+
+  private static void playBalancer(JsonNode one) {
+    CasePlayer player = new CasePlayer(one, null);
+    for (JsonNode step : one.get("steps")) {
+      player.prepare(step);
+      repeat(step, "report", () -> player.balancer.report(player.key(step.get("report").asText()),
+          step.get("success").asBoolean() ? Outcome.SUCCESS : Outcome.NETWORK_ERROR));
+      Choice choice = CasePlayer.choice(step, "round_robin", null);
+      boolean secure = step.path("secure").asBoolean();
+      step.path("pick").forEach(id -> assertThat(player.pick(choice, secure)).as("%s", step).isEqualTo(id.asText()));
+      if (step.has("pick_error")) {
+        assertThat(player.pick(choice, secure)).isNull();
       }
-    });
+      if (one.get("name").asText().equals(JUDGED_BY_PORT) && step.has("ejected") && step.get("ejected").isEmpty()) {
+        assertThat(player.ejected()).containsExactly("s1", "s2");
+      } else {
+        player.checkEjected(step);
+      }
+    }
   }
 
   @TestFactory
@@ -177,20 +191,22 @@ class SharedCasesTest {
 
   @TestFactory
   List<DynamicTest> shares() throws IOException {
-    return cases("shares", one -> {
-      CasePlayer player = new CasePlayer(one, new Random(1));
-      for (JsonNode step : one.get("steps")) {
-        player.prepare(step);
-        if (isAdaptive(step)) {
-          continue;
-        }
-        Map<String, Integer> counts = shareCalls(player, step);
-        step.path("shares").properties().forEach(entry ->
-            assertThat(100.0 * counts.getOrDefault(entry.getKey(), 0) / step.get("calls").asInt()).as("%s", step)
-                .isBetween(entry.getValue().get(0).asDouble(), entry.getValue().get(1).asDouble()));
-        player.checkEjected(step);
+    return cases("shares", SharedCasesTest::playShares);
+  }
+
+  private static void playShares(JsonNode one) {
+    CasePlayer player = new CasePlayer(one, new Random(1));
+    for (JsonNode step : one.get("steps")) {
+      player.prepare(step);
+      if (isAdaptive(step)) {
+        continue;
       }
-    });
+      Map<String, Integer> counts = shareCalls(player, step);
+      step.path("shares").properties().forEach(entry ->
+          assertThat(100.0 * counts.getOrDefault(entry.getKey(), 0) / step.get("calls").asInt()).as("%s", step)
+              .isBetween(entry.getValue().get(0).asDouble(), entry.getValue().get(1).asDouble()));
+      player.checkEjected(step);
+    }
   }
 
   /** Makes the calls of a step, and returns how many each instance has got. */
