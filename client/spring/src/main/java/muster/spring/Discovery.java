@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import muster.spring.balancer.CallListener;
 import org.apache.commons.logging.LogFactory;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.cloud.client.ServiceInstance;
@@ -46,6 +47,7 @@ final class Discovery implements SmartInitializingSingleton, ApplicationListener
   private final InstanceWatcher watcher;
   private final ServicePoller servicePoller;
   private final EurekaPoller eurekaPoller;
+  private final Reporter reporter;
   /** Eureka's heartbeats have a Long that counts up. These count down, so that no two are equal. */
   private final AtomicLong heartbeats = new AtomicLong();
   /** Listeners may be slow, so they get a thread of their own. One event that waits stands for all later changes. */
@@ -69,6 +71,7 @@ final class Discovery implements SmartInitializingSingleton, ApplicationListener
     watcher = new InstanceWatcher(nodes, lists, disk, this::changed);
     servicePoller = new ServicePoller(nodes, onlyUp, services, disk, this::announce);
     eurekaPoller = new EurekaPoller(nodes, watcher, servicePoller, lists, services, onlyUp, this::polled);
+    reporter = new Reporter(nodes, watcher::currentNode);
     // What would follow each fetch of Eureka's client. Listeners such as Spring Boot Admin rely on the heartbeat.
     eurekaPoller.start(Math.max(config.getRegistryFetchIntervalSeconds(), 1), () -> {
       lists.shuffle();
@@ -118,6 +121,11 @@ final class Discovery implements SmartInitializingSingleton, ApplicationListener
 
   Nodes nodes() {
     return nodes;
+  }
+
+  /** Reports to the node of the stream. Where the starter's lists do not apply, it may not know the nodes. */
+  CallListener reporter() {
+    return applies() ? reporter : CallListener.NONE;
   }
 
   /** The stream's list of a VIP address. Without one, call {@link #follow} and then {@link #bestList}. */
@@ -216,6 +224,7 @@ final class Discovery implements SmartInitializingSingleton, ApplicationListener
     watcher.close();
     servicePoller.close();
     eurekaPoller.close();
+    reporter.close();
     disk.close();
     announcer.shutdownNow();
     nodes.close();

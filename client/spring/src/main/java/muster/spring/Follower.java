@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadLocalRandom;
@@ -68,6 +69,7 @@ abstract class Follower {
   private volatile boolean started;
   private volatile boolean closed;
   private volatile HttpGet request;
+  private volatile Node currentNode;
   // Only the thread uses the rest.
   private int failures;
   private boolean hasData;
@@ -110,6 +112,11 @@ abstract class Follower {
 
   final boolean isStarted() {
     return started;
+  }
+
+  /** The node that the thread uses or tries now, or else the one with which it would begin. */
+  final Node currentNode() {
+    return Objects.requireNonNullElseGet(currentNode, () -> nodes.list().get(0));
   }
 
   final void eurekaFetched() {
@@ -204,6 +211,7 @@ abstract class Follower {
             throw new IOException("eureka.client.service-url has no URL with http or https");
           }
           node = all.get(Math.floorMod(position, all.size()));
+          currentNode = node;
           othersFailed = failures >= all.size() - 1;
           beganNs = System.nanoTime();
           read(node);

@@ -6,6 +6,7 @@ import com.netflix.discovery.EurekaClient;
 import com.netflix.discovery.EurekaClientConfig;
 import java.nio.file.Path;
 import java.util.Optional;
+import muster.spring.balancer.CallListener;
 import muster.spring.balancer.Feature;
 import muster.spring.balancer.IfOn;
 import org.springframework.beans.factory.ObjectProvider;
@@ -83,6 +84,12 @@ public class MusterAutoConfiguration {
     EurekaInstanceConfig own = instance.getIfUnique();
     Nodes nodes = new Nodes(config, tls.getIfUnique(), own == null ? null : own.getAppname());
     return new Discovery(config, Settings.of(environment, nodes::roots), nodes, publisher, caches::changed);
+  }
+
+  /** It closes with the {@link Discovery}. */
+  @Bean(destroyMethod = "")
+  CallListener musterReporter(Discovery discovery) {
+    return discovery.reporter();
   }
 
   @Bean

@@ -19,12 +19,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.apache.hc.client5.http.classic.methods.HttpGet;
+import org.apache.hc.client5.http.classic.methods.HttpPost;
 import org.apache.hc.client5.http.config.ConnectionConfig;
 import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
 import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
 import org.apache.hc.client5.http.ssl.DefaultClientTlsStrategy;
 import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.HttpRequest;
 import org.apache.hc.core5.http.io.SocketConfig;
 import org.apache.hc.core5.io.CloseMode;
 import org.apache.hc.core5.ssl.SSLContexts;
@@ -56,7 +58,14 @@ final class Nodes {
     }
 
     HttpGet get(String target) {
-      HttpGet request = new HttpGet(root + target);
+      return authorized(new HttpGet(root + target));
+    }
+
+    HttpPost post(String target) {
+      return authorized(new HttpPost(root + target));
+    }
+
+    private <T extends HttpRequest> T authorized(T request) {
       if (authorization != null) {
         request.setHeader("Authorization", authorization);
       }

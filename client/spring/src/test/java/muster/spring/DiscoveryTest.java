@@ -119,6 +119,14 @@ class DiscoveryTest {
   }
 
   @Test
+  void reportsGoToTheNodeOfTheStream() throws Exception {
+    followOrders().close();
+    HttpExchange stream = respond(requests.take(), synced(false, false, "second"));
+    discovery.reporter().ejected("orders", "a", () -> true);
+    assertThat(requests.take().getRequestURI()).hasPath("/" + node(stream) + "/v1/reports");
+  }
+
+  @Test
   void streamsPassTwoNodesThatHangAndStayWithTheIsolatedThird() throws Exception {
     config.getServiceUrl().compute("defaultZone",
         (zone, urls) -> urls + ",http://127.0.0.1:" + server.getAddress().getPort() + "/three/eureka/");

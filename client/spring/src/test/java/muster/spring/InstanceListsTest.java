@@ -55,6 +55,20 @@ class InstanceListsTest {
   }
 
   @Test
+  void newSharesAloneReplaceTheInstanceAndEmptyTheCaches() throws IOException {
+    AtomicBoolean emptied = new AtomicBoolean();
+    lists = new InstanceLists(true, () -> emptied.set(true));
+    apply(list("orders", "a") + COMPLETE);
+    emptied.set(false);
+    String shared = instance("orders", "a", "orders", "UP")
+        .replaceFirst("}$", ", \"metadata\": {\"weight\": \"58\", \"muster-share\": \"5 version\"}}");
+    apply(change("orders", "a", shared) + MORE);
+    assertThat(lists.instances("orders").get(0).getMetadata()).containsEntry("weight", "58")
+        .containsEntry("muster-share", "5 version");
+    assertThat(emptied).isTrue();
+  }
+
+  @Test
   void instancesAreFoundByEachVipAddressInAnyCase() throws IOException {
     apply(list("orders", "c", "a") + change("new", "b", instance("new", "b", "Shop,Orders,shop", "UP")) + COMPLETE);
     assertThat(ids("oRders")).containsExactlyInAnyOrder("b", "a", "c");
