@@ -19,6 +19,7 @@ need_spring_kinds() {
 run_spring_balancer() {
   need_spring_kinds spring_balancer/caller "$@"
   isolated_test "$here/spring_balancer/test_balancer.py" "${@:3}"
+  isolated_test "$here/spring_balancer/test_splits.py" "${@:3}"
   isolated_test "$here/spring_balancer/test_attempts.py"
   isolated_test "$here/spring_balancer/test_aot.py"
 }

@@ -61,13 +61,13 @@ class Scenes(unittest.TestCase):
             cls.caller.call(client, cls.service(client, 2)[0], 300)
 
     @classmethod
-    def register(cls, service, **metadata_by_id):
+    def register(cls, service, fields=(), **metadata_by_id):
         instances = [Instance(name) for name in metadata_by_id]
         for one in instances:
             cls.addClassCleanup(one.close)
             reply = cls.node.put(f"/v1/services/{service}/instances/{one.name}", {
                 "address": "127.0.0.1", "port": one.port, "lease": {"duration_s": 3600},
-                "metadata": metadata_by_id[one.name]})
+                "metadata": metadata_by_id[one.name], **dict(fields)})
             assert reply.status == 201, reply.raw
         return instances
 
@@ -261,12 +261,16 @@ class NacosWithItsBalancer(NacosScenes):
         self.assertIn(f"Calls to {name} keep their own balancer, nacosLoadBalancer", self.caller.log())
 
 
-class Consul(WithoutEureka, Scenes):
+class ConsulScenes(Scenes):
     kind = "consul"
 
     @classmethod
     def registry_settings(cls):
         return ("spring.cloud.consul.host=127.0.0.1", f"spring.cloud.consul.port={consul_port(cls.node)}")
+
+
+class Consul(WithoutEureka, ConsulScenes):
+    pass
 
 
 if __name__ == "__main__":

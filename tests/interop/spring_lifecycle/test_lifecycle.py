@@ -84,10 +84,11 @@ class EveryClient:
     set_aside = "OUT_OF_SERVICE"
 
     def test_the_list_follows_readiness_and_a_laptop_does_not_wait(self):
-        app = self.start()
+        app = self.start("spring.application.version=2.0")
         self.assertRegex(app.log(), "muster has on: .*calls only while ready.*drain at shutdown")
         self.stays_unlisted()
         times = [self.change(app, "warm", app)]
+        self.assertEqual(self.instances()[0]["metadata"]["version"], "2.0")
         for _ in range(5):
             times += self.change(app, "refuse"), self.change(app, "accept", app)
         print(f"{self.kind}: the slowest of {len(times)} changes took {max(times):.2f} s", file=sys.stderr)
@@ -129,12 +130,13 @@ class Servlet(EveryClient, Scenes):
         until(CHANGE_S, self.instances, "the registration")
         self.stays_unlisted()
 
-    def test_a_new_client_after_a_refresh_keeps_the_readiness(self):
-        app = self.start()
+    def test_a_new_client_after_a_refresh_keeps_the_readiness_and_the_version(self):
+        app = self.start("spring.application.version=2.0")
         self.change(app, "warm", app)
         self.change(app, "refuse")
         app.order("refresh eureka.instance.metadata-map.colour red")
         until(CHANGE_S, lambda: [one for one in self.instances() if one["metadata"].get("colour")], "the new client")
+        self.assertEqual(self.instances()[0]["metadata"]["version"], "2.0")
         self.stays_unlisted()
         self.change(app, "accept", app)
 
