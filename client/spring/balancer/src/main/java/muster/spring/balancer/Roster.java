@@ -1,7 +1,9 @@
 package muster.spring.balancer;
 
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +23,8 @@ final class Roster {
   static final int SELECTIONS_MAX = 32;
   /** An instance that is in offers but never in the whole list is forgotten this long after the last offer. */
   static final long UNLISTED_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final String WEIGHTED_LIST =
+      "org.springframework.cloud.loadbalancer.core.LazyWeightedServiceInstanceList";
   private static final Log LOG = LogFactory.getLog(Roster.class);
 
   private final String service;
@@ -45,6 +49,9 @@ final class Roster {
     Offer last = lastOffer;
     if (last != null && last.isOf(list)) {
       return last;
+    }
+    if (isWeighted(list)) {
+      return offer(firstRound(list));
     }
     ServiceInstance[] supplied = list.toArray(ServiceInstance[]::new);
     Map<InstanceKey, Integer> places = new HashMap<>();
@@ -72,7 +79,7 @@ final class Roster {
     }
     Set<InstanceKey> keys = new HashSet<>();
     boolean hasChanged = false;
-    for (ServiceInstance instance : list) {
+    for (ServiceInstance instance : isWeighted(list) ? firstRound(list) : list) {
       InstanceKey key = Endpoints.keyOf(instance);
       if (keys.add(key) && !endpoints.containsKey(key)) {
         endpoints.put(key, Endpoints.read(instance));
@@ -111,6 +118,19 @@ final class Roster {
   InstanceKey keyOf(ServiceInstance instance) {
     InstanceKey key = Endpoints.keyOf(instance);
     return instance.getInstanceId() == null ? byAddress.getOrDefault(key.address(), key) : key;
+  }
+
+  private static boolean isWeighted(List<ServiceInstance> list) {
+    return list.getClass().getName().equals(WEIGHTED_LIST);
+  }
+
+  /**
+   * For each call, `weighted` makes a list that goes round the instances until their weights are spent, and that fills
+   * as it is read. With the weights of a split, all of it can be 10,000 rounds.
+   */
+  private static List<ServiceInstance> firstRound(List<ServiceInstance> weighted) {
+    Set<ServiceInstance> seen = Collections.newSetFromMap(new IdentityHashMap<>());
+    return weighted.stream().takeWhile(seen::add).toList();
   }
 
   private void admit(List<ServiceInstance> offered) {

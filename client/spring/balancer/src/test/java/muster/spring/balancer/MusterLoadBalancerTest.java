@@ -28,6 +28,7 @@ import org.springframework.cloud.client.loadbalancer.RetryableRequestContext;
 import org.springframework.cloud.loadbalancer.core.RetryAwareServiceInstanceListSupplier;
 import org.springframework.cloud.loadbalancer.core.SameInstancePreferenceServiceInstanceListSupplier;
 import org.springframework.cloud.loadbalancer.core.ServiceInstanceListSupplier;
+import org.springframework.cloud.loadbalancer.core.WeightedServiceInstanceListSupplier;
 import org.springframework.cloud.netflix.eureka.EurekaServiceInstance;
 import org.springframework.http.HttpHeaders;
 import org.springframework.http.HttpMethod;
@@ -249,6 +250,16 @@ class MusterLoadBalancerTest {
     assertThat(picks).containsOnlyKeys("b", "c");
     assertThat(picks.get("c")).isBetween(97, 103);
     assertThat(ejections).isEqualTo(1);
+  }
+
+  @Test
+  void ofSpringsWeightedListOnlyTheFirstRoundIsRead() {
+    whole = List.of(instance("a", "weight=10000"), instance("b", "weight=1"), instance("c", "weight=4737"));
+    ServiceInstanceListSupplier weighted = new WeightedServiceInstanceListSupplier(new Lists());
+    Roster roster = new Roster("orders", balancer.balancer, () -> now);
+    Offer offer = roster.offer(weighted.get().blockFirst());
+    assertThat(offer.supplied()).containsExactlyElementsOf(whole);
+    assertThat(roster.offer(weighted.get().blockFirst())).isSameAs(offer);
   }
 
   @Test
