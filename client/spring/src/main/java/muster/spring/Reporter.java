@@ -17,8 +17,8 @@ import org.apache.hc.core5.http.HttpResponse;
 import org.apache.hc.core5.http.io.entity.StringEntity;
 
 /**
- * Sends the {@link Reports}. A report is a hint, so it gets one attempt, and its failure has no other effect. The thread
- * runs only while there is something to tell. Thread-safe.
+ * Sends the {@link Reports}. A report is a hint, so it gets one attempt, and its failure has no other effect. The
+ * thread runs only while there is something to tell. Thread-safe.
  */
 final class Reporter implements CallListener, AutoCloseable {
   private static final Log LOG = LogFactory.getLog(Reporter.class);
