@@ -18,6 +18,7 @@ std::string reason_text(const Document& instance, const Document& why) {
   const std::string since = time_since(why["since"]);
   const std::string node = why["by"] ? "node " + why["by"].text() : "its node";
   if (cause.is("drained") || cause.is("overridden")) return override_text(instance["override"], why["since"]);
+  if (cause.is("split")) return no_share_text(instance);
   if (cause.is("reported") && is_disabled(instance))
     return "it registered through Nacos as disabled; `muster enable` puts it online";
   if (cause.is("reported") && instance["check"] && instance["reported_status"].is("DOWN") &&
@@ -107,13 +108,10 @@ bool has_crashed(const Document& instance) {
 
 std::string reason_of(const Document& instance) {
   std::vector<std::string> reasons;
-  if (is_out_by_split(instance)) reasons.push_back(no_share_text(instance));
   for (const Document& why : instance["why"].items()) {
-    if (why["cause"].is("split")) continue;
     // The nodes call the lease of a crashed instance late before any heartbeat is due.
     if (!instance["unreachable"] || !why["cause"].is("late")) reasons.push_back(reason_text(instance, why));
   }
-  if (has_no_share(instance) && !is_out_by_split(instance)) reasons.push_back(no_share_text(instance));
   const bool in_doubt = instance["status"].is("UP") && !instance["lease"]["state"].is("ok");
   return joined({joined(reasons, "; "), in_doubt ? "callers still get it" : ""}, "; ");
 }

@@ -9,6 +9,8 @@
 #include "proto/model/ip_address.hpp"
 #include "proto/model/number.hpp"
 #include "proto/model/service_name.hpp"
+#include "proto/model/split.hpp"
+#include "proto/model/weight.hpp"
 #include "proto/v1/parse.hpp"
 #include "proto/v1/read.hpp"
 #include "proto/v1/read_check.hpp"
@@ -79,6 +81,7 @@ class Reader {
   bool reported_status(Element value, std::string_view name);
   bool lease(Element value, std::string_view name);
   bool check(Element value, std::string_view) { return read_check(value, check_.emplace(), faults_); }
+  bool share(Element value, std::string_view name);
   bool country_id(Element value, std::string_view name);
   bool data_center(Element value, std::string_view name);
   /// Ignores a field that only responses have, so that clients can send a document back unchanged.
@@ -105,6 +108,7 @@ class Reader {
   }
 
  private:
+  void undo_split();
   bool same(Element value, std::string_view name, std::string_view of_path);
   bool refuse_id(std::string_view name);
   bool read_port(Element value, std::string_view name, model::Port& out);
@@ -119,6 +123,7 @@ class Reader {
   Registration out_;
   Faults faults_;
   std::optional<RequestedCheck> check_;
+  std::optional<std::uint64_t> own_weight_;
   bool port_given_ = false;
   bool reported_given_ = false;
 };
@@ -160,7 +165,7 @@ constexpr std::array fields{
     Field{"unreachable", &Reader::ignored},
     Field{"not_probed", &Reader::ignored},
     Field{"fails_open", &Reader::ignored_flag},
-    Field{"share", &Reader::ignored_objects},
+    Field{"share", &Reader::share},
     Field{"version", &Reader::ignored},
     Field{"registered_at", &Reader::ignored},
     Field{"updated_at", &Reader::ignored},
@@ -199,6 +204,7 @@ Read<Registration> Reader::read(Element root) {
     return value.is_null() || (this->*field.read)(value, field.name);
   });
   if (!read) return faults_.take();
+  if (own_weight_) undo_split();
   const bool host_name_given = !out_.instance.host_name.empty();
   fill_in();
   if (check_ && !use_check(host_name_given)) return faults_.take();
@@ -241,6 +247,19 @@ bool Reader::status(Element value, std::string_view name) {
   if (!read_status_name(value, name, read, faults_)) return false;
   if (!reported_given_) out_.status = read;
   return true;
+}
+
+bool Reader::share(Element value, std::string_view name) {
+  return value["own_weight"].get(own_weight_.emplace()) == simdjson::SUCCESS ||
+         faults_.wrong(std::string(name), "as in a response, or left out", value);
+}
+
+/// A document that was read during a split has metadata that is not the instance's own.
+void Reader::undo_split() {
+  model::Metadata& metadata = out_.instance.metadata;
+  if (std::erase_if(metadata, [](const auto& entry) { return entry.first == model::share_key; }) == 0) return;
+  std::erase_if(metadata, [](const auto& entry) { return entry.first == "weight"; });
+  if (own_weight_ != model::usual_weight) metadata.emplace_back("weight", std::to_string(*own_weight_));
 }
 
 bool Reader::reported_status(Element value, std::string_view name) {

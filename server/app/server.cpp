@@ -469,16 +469,17 @@ api::v1::RecoveryActions Server::recovery_actions() {
 
 api::v1::ReleaseActions Server::release_actions() {
   return {.split_document = std::bind_front(&ReleaseWatch::split_document, &releases_),
-          .node_without_splits =
-              [this] {
-                const ClusterFacts facts = status_->cluster_facts();
-                return cluster_->releases().node_without_splits(std::bind_front(is_listed, std::cref(facts)));
-              },
+          .node_without_splits = [this] { return node_without_splits(); },
           .take_report =
               [this](const model::CallerReport& report) {
                 cluster_->releases().pass_on(report);
                 releases_.take(report, /*is_from_peer=*/false);
               }};
+}
+
+std::string Server::node_without_splits() {
+  const ClusterFacts facts = status_->cluster_facts();
+  return cluster_->releases().node_without_splits(std::bind_front(is_listed, std::cref(facts)));
 }
 
 WatcherCensus::Sources Server::census_sources() {

@@ -84,6 +84,7 @@ class Server {
   api::Apis::Sources api_sources();
   api::v1::RecoveryActions recovery_actions();
   api::v1::ReleaseActions release_actions();
+  std::string node_without_splits();
   WatcherCensus::Sources census_sources();
   parts::Surroundings surroundings();
   std::string own_address() const;
@@ -150,7 +151,8 @@ class Server {
   std::optional<Cluster> cluster_;
   WatcherCensus census_{loop_, census_sources()};
   StoppedServices stopped_{events_.history(), census_};
-  ReleaseWatch releases_{registry_, std::bind_front(&WatcherCensus::count, &census_)};
+  ReleaseWatch releases_{registry_, std::bind_front(&WatcherCensus::count, &census_),
+                         [this] { return node_without_splits(); }};
   parts::Parts parts_{surroundings()};
   // These need the port and the cluster. They exist before the loop serves the first request.
   std::optional<DamagedData> damaged_data_;

@@ -11,7 +11,8 @@ namespace muster::cli {
 namespace {
 
 constexpr const char* after_a_cancel =
-    "An application that still runs stays out until it restarts if it uses muster's clients or `muster register`. A "
+    "An application that still runs stays out until it restarts or is restored, if it uses muster's clients or `muster "
+    "register`. A "
     "Eureka client registers again. To take a running instance out and back, drain it.";
 constexpr const char* undo_of_a_cancel = "For an hour, `muster restore SERVICE ID` undoes a deregistration.";
 

@@ -3,14 +3,22 @@
 #include <iterator>
 #include <utility>
 
+#include "proto/consul/mapping.hpp"
 #include "proto/consul/write.hpp"
 #include "server/api/consul/blocking_queries.hpp"
-#include "server/api/consul/listed.hpp"
 
 namespace muster::api::consul {
+namespace {
+
+/// Without what a split adds, since tools change this document and register it again.
+wire::Service own_service(const core::Entry& entry) {
+  return wire::service_of(entry.key(), *entry.record.registration->payload, entry.record.metadata_overrides.get());
+}
+
+}  // namespace
 
 Response ServiceQueries::response_with(const core::Entry& entry) const {
-  const wire::Service service = listed_of(entry).service;
+  const wire::Service service = own_service(entry);
   const std::string hash = wire::content_hash_of(service);
   Response out =
       json_response([&](auto& body) { wire::write_agent_service(body, service, settings_.datacenter, hash); });
@@ -20,8 +28,7 @@ Response ServiceQueries::response_with(const core::Entry& entry) const {
 
 void ServiceQueries::ask(const Exchange& exchange, const core::Entry& entry) {
   const std::string hash(exchange.target.parameter("hash").value_or(""));
-  if (hash.empty() || hash != wire::content_hash_of(listed_of(entry).service))
-    return exchange.respond(response_with(entry));
+  if (hash.empty() || hash != wire::content_hash_of(own_service(entry))) return exchange.respond(response_with(entry));
   const auto wait = read_wait(exchange);
   if (!wait) return;
   WatchNames names;
@@ -42,7 +49,7 @@ ServiceQueries::Waiting::Waiting(ServiceQueries& all, const WatchNames& names, c
 void ServiceQueries::Waiting::serve() {
   const core::EntryPtr entry = all_.registry_.core().instance(query_.key).entry;
   if (entry && all_.registry_.monotonic() < query_.deadline &&
-      wire::content_hash_of(listed_of(*entry).service) == query_.hash)
+      wire::content_hash_of(own_service(*entry)) == query_.hash)
     return all_.hub_.schedule.wake_at(*this, query_.deadline);
   // The response may bring the next request of the connection, which needs the place of this one.
   Response response = entry ? all_.response_with(*entry) : plain_error(404, "unknown service ID: it has been removed");

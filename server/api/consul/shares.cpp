@@ -12,9 +12,10 @@ namespace {
 
 /// What was registered here keeps its `Weights`, even if its `Meta` has another `weight` than 0.
 model::Weight weight_for_readers(const core::Entry& entry, const wire::Service& service) {
+  if (entry.has_share()) return {entry.allotment->weight, entry.allotment->weight};
   thread_local model::PayloadView payload;
   model::unpack(*entry.record.registration->payload, payload);
-  const model::Weight weight = core::weight_of(entry, payload);
+  const model::Weight weight = core::weight_of(entry.record, payload);
   const bool keeps_own = !service.agent.empty() && !weight.is_overridden && weight.passing > 0;
   const std::uint32_t passing = keeps_own ? service.weights.passing * model::usual_weight : weight.passing;
   const std::uint32_t warning = service.weights.warning * model::usual_weight;

@@ -237,8 +237,8 @@ void Writes::deregister_service(const ExchangePtr& exchange) {
     // Another node may have the same id under another name.
     if (!registry_.core().refill().single && access_.has_role(exchange->request, Role::register_or_operate, "*"))
       commands.emplace_back(
-          core::Cancel{.key = core::RemovalRequest{.id = entry.id, .host = registered_service(entry).agent}.key(),
-                       .even_if_unknown = true});
+          core::PutFact{.key = core::RemovalRequest{.id = entry.id, .host = registered_service(entry).agent}.key(),
+                        .needs_disk = true});
     execute_and_respond(exchange, std::move(commands));
   };
   find({exchange, By::service_id, exchange->name, Role::register_or_operate, found, /*may_be_unknown=*/true});

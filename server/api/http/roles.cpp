@@ -46,8 +46,9 @@ bool matches_by_parts(std::string_view pattern, std::string_view name) {
 }
 
 bool grants(const std::vector<std::string>& patterns, std::string_view service) {
-  // The nodes read what is stored in these as their own notes. The first has the retirements of 0.7.0.
-  if (service == "muster-retirements" || service == core::host_drains_service || service == core::facts_service)
+  // The nodes read what is stored in these as their own notes.
+  if (service == core::cancelled_retirements_service || service == core::host_drains_service ||
+      service == core::facts_service)
     service = "*";
   return !patterns.empty() && (service.empty() || matches_any(patterns, service));
 }

@@ -56,7 +56,7 @@ wire::HostOut* HostReader::describe(const core::Entry& entry, const wire::Servic
   // The reported status DOWN hides a drain, but Nacos's callers must not get the instance.
   const core::Status status = core::status_under(core::override_value(entry.record), entry.record);
   host_.enabled = (status == core::Status::up || status == core::Status::down) &&
-                  core::override_value(entry.record) != core::Status::out_of_service && !entry.is_drained_by_split() &&
+                  core::override_value(entry.record) != core::Status::out_of_service && !entry.lacks_share() &&
                   (entry.standing.rank == core::Rank::own || entry.visible == core::Status::up);
   return &host_;
 }

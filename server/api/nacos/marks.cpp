@@ -127,9 +127,11 @@ std::optional<wire::Failure> update_mark(const core::Entry& entry, const wire::H
   if (auto* failure = std::get_if<wire::Failure>(&read)) return std::move(*failure);
   const wire::HostOut registered = as_registered(entry, shown.of_nacos);
   core::PatchMetadata patch{entry.key(), std::get<wire::MetadataChanges>(std::move(read)), /*heritable=*/true};
+  patch.changes.erase(std::string(model::share_key));
   MarkWrites writes{entry.record, shown, registered, update, std::move(patch), {entry.key()}};
   writes.add_metadata();
-  writes.add_weight();
+  // A tool that sends back what it has read does not mean the weight that a split has computed.
+  if (!entry.has_share() || update.weight != shown.weight) writes.add_weight();
   const bool sets_enabled = update.enabled || update.kind == MarkUpdate::Kind::replace;
   if (sets_enabled) writes.add_enabled();
   if (!writes.undo.keys.empty()) commands.emplace_back(std::move(writes.undo));

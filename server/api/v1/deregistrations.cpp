@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <functional>
 #include <ranges>
 #include <utility>
@@ -9,9 +10,12 @@
 #include "proto/model/endpoint.hpp"
 #include "proto/model/service_name.hpp"
 #include "proto/v1/json_writer.hpp"
+#include "server/api/http/document.hpp"
 #include "server/api/v1/parameters.hpp"
 #include "server/api/v1/problems.hpp"
 #include "server/core/encoding/author.hpp"
+#include "server/core/encoding/default_owners.hpp"
+#include "server/core/encoding/maintenance.hpp"
 #include "server/core/values/write_times.hpp"
 
 namespace muster::api::v1 {
@@ -30,6 +34,46 @@ void write_deregistration(muster::v1::JsonWriter& out, const core::Entry& entry)
   out.text("address", endpoint.host).count("port", endpoint.port).text_or_null("by", deregistered_by(entry));
   out.time("at", core::time_of_write(record, record.tombstone->cancelled));
   out.boolean("checked", core::is_checked(record)).close_object();
+}
+
+/// Whether it had a status or a maintenance, which end with a deregistration. Drains stay by themselves.
+bool has_lost_override(const core::Record& record) {
+  if (core::Maintenance::of(record)) return true;
+  return record.override_ && !record.override_->value && record.override_->version == record.tombstone->cancelled;
+}
+
+/// Registers a checked instance as it was. It is drained until it is complete, and stays so if it was out of service.
+std::deque<core::Command> commands_to_restore(const core::Entry& ended, const core::Caller& caller,
+                                              core::WallMs now_ms) {
+  const core::Record& record = ended.record;
+  const core::Key key = ended.key();
+  std::deque<core::Command> out;
+  out.emplace_back(
+      core::Register{.key = key, .payload = record.registration->payload, .reported = record.registration->reported});
+  core::PatchMetadata patches{key};
+  if (record.metadata_overrides)
+    for (const auto& [name, patch] : *record.metadata_overrides)
+      if (core::find_patch(record, name) != nullptr) patches.changes.emplace(name, patch.value);
+  if (!patches.changes.empty()) out.emplace_back(std::move(patches));
+  const std::chrono::milliseconds absence(now_ms - core::time_of_write(record, record.tombstone->cancelled));
+  for (const model::Check& check : core::checks_of(record)) {
+    if (check.kind != model::CheckKind::ttl || absence < std::chrono::seconds(check.interval_s)) continue;
+    const core::CheckReport expiry{check.id, model::CheckState::failing, "TTL expired"};
+    out.emplace_back(core::Renew{.key = key, .report = std::make_shared<const core::CheckReport>(expiry)});
+  }
+  core::SetOverride drain{.key = key, .even_if_absent = true};
+  if (has_lost_override(record)) {
+    drain.reason = "it was out of service when it was deregistered";
+    drain.owner = core::default_owner(caller.name());
+    out.emplace_front(std::move(drain));
+  } else if (out.size() > 1) {
+    drain.reason = "it is being restored";
+    drain.ttl = std::chrono::minutes(1);
+    drain.owner = "restore";
+    out.emplace_back(core::ClearOverride{.key = key, .owner = drain.owner});
+    out.emplace_front(std::move(drain));
+  }
+  return out;
 }
 
 void respond_to_restore(const Exchange& exchange, const core::Outcome& outcome) {
@@ -61,14 +105,14 @@ void Deregistrations::list(const ExchangePtr& exchange) {
     return !exchange->request.readable().shows(*entry->service) || (!by.empty() && deregistered_by(*entry) != by);
   });
   std::ranges::sort(found, std::greater(), [](const core::EntryPtr& one) { return one->record.tombstone->cancelled; });
-  Response response;
-  response.content_type = json_type;
-  muster::v1::JsonWriter out(response.text);
+  std::string body;
+  muster::v1::JsonWriter out(body);
   out.open_object().key("instances").open_array();
   for (const core::EntryPtr& entry : found | std::views::take(listed_deregistrations_max))
     write_deregistration(out, *entry);
   out.close_array().boolean("truncated", found.size() > listed_deregistrations_max).close_object();
-  exchange->respond(std::move(response));
+  const std::string etag = etag_of(body);
+  exchange->respond(document_response(exchange->request, etag, std::move(body), json_type));
 }
 
 /// Only its own heartbeat shows that an instance with a lease still runs, so that one is not registered here.
@@ -76,24 +120,19 @@ void Deregistrations::restore(const ExchangePtr& exchange) {
   if (const auto problem = refusal_of_plain_request(*exchange, registry_))
     return exchange->respond(problem_response(*problem));
   if (const core::EntryPtr ended = registry_.core().restorable(exchange->key); ended && core::is_checked(ended->record))
-    return register_again(exchange, ended->record);
-  registry_.execute(exchange->request.caller, core::UndoCancel{exchange->key}, /*confirm=*/true,
-                    [exchange](const core::Outcome& outcome) { respond_to_restore(*exchange, outcome); });
+    return run_in_order(exchange, commands_to_restore(*ended, *exchange->request.caller, registry_.wall_ms()));
+  run_in_order(exchange, {core::UndoCancel{exchange->key}});
 }
 
-void Deregistrations::register_again(const ExchangePtr& exchange, const core::Record& record) {
-  core::PatchMetadata patches{exchange->key};
-  if (record.metadata_overrides)
-    for (const auto& [key, patch] : *record.metadata_overrides)
-      if (core::find_patch(record, key) != nullptr) patches.changes.emplace(key, patch.value);
-  const auto done = [this, exchange, patches](const core::Outcome& outcome) {
-    if (patches.changes.empty() || !core::executed(outcome.result)) return respond_to_restore(*exchange, outcome);
-    registry_.execute(exchange->request.caller, patches,
-                      [exchange](const core::Outcome& patched) { respond_to_restore(*exchange, patched); });
-  };
-  core::Register command{
-      .key = exchange->key, .payload = record.registration->payload, .reported = record.registration->reported};
-  registry_.execute(exchange->request.caller, std::move(command), /*confirm=*/true, done);
+void Deregistrations::run_in_order(const ExchangePtr& exchange, std::deque<core::Command> commands) {
+  core::Command first = std::move(commands.front());
+  commands.pop_front();
+  registry_.execute(exchange->request.caller, std::move(first), /*confirm=*/true,
+                    [this, exchange, rest = std::move(commands)](const core::Outcome& outcome) {
+                      if (rest.empty() || !core::executed(outcome.result))
+                        return respond_to_restore(*exchange, outcome);
+                      run_in_order(exchange, rest);
+                    });
 }
 
 }  // namespace muster::api::v1

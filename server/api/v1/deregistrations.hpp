@@ -1,5 +1,7 @@
 #pragma once
 
+#include <deque>
+
 #include "server/api/common/registry.hpp"
 #include "server/api/v1/exchange.hpp"
 
@@ -15,7 +17,8 @@ class Deregistrations {
   void restore(const ExchangePtr& exchange);
 
  private:
-  void register_again(const ExchangePtr& exchange, const core::Record& record);
+  /// Stops at the first command that fails.
+  void run_in_order(const ExchangePtr& exchange, std::deque<core::Command> commands);
 
   Registry& registry_;
 };

@@ -7,6 +7,7 @@
 #include "server/core/encoding/drain_ledger.hpp"
 #include "server/core/encoding/shown_reason.hpp"
 #include "server/core/values/record.hpp"
+#include "server/core/values/weight.hpp"
 #include "server/core/values/write_times.hpp"
 
 namespace muster::api::v1 {
@@ -96,7 +97,7 @@ muster::v1::InstanceOut InstanceDocument::content(core::LeaseState state) const 
   }
   out.fails_open = entry_->visible == core::Status::up && entry_->standing.doubt == core::Doubt::failing;
   if (const auto& allotment = entry_->allotment)
-    out.share = {allotment->share, allotment->own_weight, allotment->is_drained};
+    out.share = {allotment->share, core::weight_of(entry_->record, payload_).passing, allotment->is_drained};
   out.lease = registration.lease;
   out.lease_state = core::to_string(state);
   out.incarnation = registration.incarnation;

@@ -187,8 +187,8 @@ Problem splits_unknown_at(const std::string& node) {
 
 Problem too_many_splits() {
   return make(409, "too-many-splits", "Too many splits",
-              std::to_string(core::rules_of(core::FactKind::split).count_max) +
-                  " services have a split, or had one in the last 7 days. End those that are no longer needed.");
+              "The nodes keep splits for 10,000 services, and for one without instances only below 1,000. End those "
+              "that are no longer needed.");
 }
 
 Problem unknown_preservation(std::string_view kind, std::string_view name) {

@@ -6,6 +6,7 @@
 
 #include "proto/model/service_name.hpp"
 #include "server/api/common/check_refusal.hpp"
+#include "server/api/http/document.hpp"
 #include "server/api/http/warning.hpp"
 #include "server/api/v1/problems.hpp"
 #include "server/core/encoding/splits.hpp"
@@ -13,30 +14,48 @@
 namespace muster::api::v1 {
 namespace {
 
+/// Services without instances get no further splits above this number, so that they cannot take the room of others.
+constexpr std::size_t spare_splits_max = 1'000;
+
+/// Nothing hides a dead instance while it is drained, so one whose lease is overdue does not count.
 bool leaves_calls(const core::ServiceViewPtr& service, const model::Split& split) {
+  if (!service) return false;
   core::Portions portions(split, {});
-  if (service) service->for_each([&](const core::EntryPtr& entry) { portions.count(*entry, /*adds=*/true); });
-  return std::ranges::any_of(portions.all(), [](const core::Portion& one) { return one.has_share() && one.up > 0; });
+  service->for_each([&](const core::EntryPtr& entry) {
+    if (!entry->is_drained_by_split() || !service->lease_states().contains(entry->id))
+      portions.count(*entry, /*adds=*/true);
+  });
+  return std::ranges::any_of(portions.all(),
+                             [](const core::Portion& one) { return one.has_share() && one.up + one.standing > 0; });
 }
 
 }  // namespace
 
-Response Releases::split_response(const std::string& service) const {
+Response Releases::split_response(const Exchange& exchange) const {
+  std::string body = actions_.split_document(exchange.key.service);
+  if (body.empty()) return problem_response(no_split(model::name_with_slashes(exchange.key.service)));
+  if (exchange.request.method != Method::put) {
+    const std::string etag = etag_of(body);
+    return document_response(exchange.request, etag, std::move(body), json_type);
+  }
   Response response;
   response.content_type = json_type;
-  response.text = actions_.split_document(service);
-  if (!response.text.empty()) return response;
-  return problem_response(no_split(model::name_with_slashes(service)));
+  response.text = std::move(body);
+  return response;
 }
 
 void Releases::show_split(const ExchangePtr& exchange) {
   if (const auto problem = refusal_of_plain_request(*exchange, registry_))
     return exchange->respond(problem_response(*problem));
-  exchange->respond(split_response(exchange->key.service));
+  exchange->respond(split_response(*exchange));
 }
 
 std::optional<Problem> Releases::refusal_of(const std::string& service, const muster::v1::SplitRequest& request) const {
-  if (const std::string node = actions_.node_without_splits(); !node.empty()) return splits_unknown_at(node);
+  if (const std::string old = actions_.node_without_splits(); !old.empty()) return splits_unknown_at(old);
+  const core::Node& node = registry_.core();
+  if (request.is_forced && !node.has_instances(service) && !node.split(service) &&
+      node.facts(core::FactKind::split).size() >= spare_splits_max)
+    return too_many_splits();
   if (request.is_forced || leaves_calls(registry_.service(service), request.split)) return std::nullopt;
   return no_calls_left(model::name_with_slashes(service));
 }
@@ -57,27 +76,28 @@ void Releases::set_split(const ExchangePtr& exchange) {
                     [this, exchange](const core::Outcome& outcome) {
                       if (!core::executed(outcome.result))
                         return exchange->respond(problem_response(too_many_splits()));
-                      Response response = split_response(exchange->key.service);
+                      Response response = split_response(*exchange);
                       if (outcome.not_stored) add_warning(response, not_stored_warning);
                       exchange->respond(std::move(response));
                     });
 }
 
-/// The end is written even if this node knows no split, unless all nodes would have told it of one.
+/// The end is written even if it changes nothing here: a missing peer may have a split, and no disk may have an earlier
+/// end.
 void Releases::end_split(const ExchangePtr& exchange) {
   if (const auto problem = refusal_of_plain_request(*exchange, registry_))
     return exchange->respond(problem_response(*problem));
   const auto respond = [exchange](const core::Outcome& outcome) {
+    if (!core::executed(outcome.result)) return exchange->respond(problem_response(too_many_splits()));
     Response response;
     response.status = 204;
     if (outcome.not_stored) add_warning(response, not_stored_warning);
     exchange->respond(std::move(response));
   };
   const core::Node& node = registry_.core();
-  if (!node.split(exchange->key.service) && node.hears_all_peers()) return respond({});
-  registry_.execute(exchange->request.caller,
-                    core::PutFact{core::key_of_fact(core::FactKind::split, exchange->key.service), std::nullopt},
-                    /*confirm=*/true, respond);
+  core::Key key = core::key_of_fact(core::FactKind::split, exchange->key.service);
+  if (!node.fact(key) && node.hears_all_peers()) return respond({});
+  registry_.execute(exchange->request.caller, core::PutFact{std::move(key), std::nullopt}, /*confirm=*/true, respond);
 }
 
 void Releases::report(const ExchangePtr& exchange) {

@@ -24,7 +24,7 @@ class Releases {
 
  private:
   std::optional<Problem> refusal_of(const std::string& service, const muster::v1::SplitRequest& request) const;
-  Response split_response(const std::string& service) const;
+  Response split_response(const Exchange& exchange) const;
 
   Registry& registry_;
   const Settings& settings_;

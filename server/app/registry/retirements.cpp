@@ -1,6 +1,6 @@
 #include "server/app/registry/retirements.hpp"
 
-#include <algorithm>
+#include <optional>
 
 namespace muster::app {
 namespace {

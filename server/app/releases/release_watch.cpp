@@ -8,6 +8,12 @@
 #include "server/core/encoding/splits.hpp"
 
 namespace muster::app {
+namespace {
+
+/// Further callers are not heard: for one split, and for all portions of all splits.
+constexpr std::size_t split_callers_max = 2'000, witnesses_max = 50'000;
+
+}  // namespace
 
 void ReleaseWatch::take(const model::CallerReport& report, bool is_from_peer) {
   for (const model::ServiceReport& one : report.services) {
@@ -22,6 +28,10 @@ void ReleaseWatch::count_calls(const std::string& caller, const model::ServiceRe
   const std::optional<JudgedSplit> present = judged(report.service);
   if (!present) return;
   std::vector<PortionCalls>& by_portion = calls_.at(report.service).by_portion;
+  if (const VersionJudge& any = by_portion.front().judge; !any.knows(caller)) {
+    if (any.callers() >= split_callers_max || witnesses_ + by_portion.size() > witnesses_max) return;
+    witnesses_ += by_portion.size();
+  }
   std::vector<model::CallCounts> reported(by_portion.size());
   for (const auto& [version, counts] : report.calls) reported[present->split.portions->place_of(version)] += counts;
   const std::vector<core::Portion>& portions = present->split.portions->all();
@@ -39,8 +49,7 @@ void ReleaseWatch::guard(const std::string& service) {
   if (!present || !present->split.asked.is_guarded) return;
   model::TakenBack taken_back = present->split.taken_back;
   for (const auto& [portion, calls] : std::views::zip(present->split.portions->all(), *present->calls))
-    if (!portion.version.empty() && portion.has_share() && calls.judge.verdict() == Verdict::failing)
-      taken_back.emplace(portion.version, calls.judge.comparison());
+    if (is_failing(portion, calls)) taken_back.emplace(portion.version, calls.judge.comparison());
   if (taken_back.size() == present->split.taken_back.size()) return;
   core::PutFact command{core::key_of_fact(core::FactKind::take_back, service),
                         core::text_of_take_back(present->split.fact.version, taken_back)};
@@ -54,6 +63,13 @@ void ReleaseWatch::review() {
   for (const std::string& service : avoided_.take_services_to_count(now))
     count_watchers_(service, [this, service](std::uint64_t watchers) { avoided_.set_watchers(service, watchers); });
   std::erase_if(calls_, [this](const auto& item) { return !registry_.core().split(item.first); });
+  witnesses_ = 0;
+  for (Calls& calls : calls_ | std::views::values) {
+    for (PortionCalls& portion : calls.by_portion) {
+      portion.judge.forget_silent_callers(now);
+      witnesses_ += portion.judge.callers();
+    }
+  }
 }
 
 std::optional<JudgedSplit> ReleaseWatch::judged(const std::string& service) const {
@@ -100,7 +116,16 @@ std::vector<parts::Metric> ReleaseWatch::metrics() const {
                         .series = {}};
   for (const JudgedSplit& one : splits(api::ServiceFilter()))
     failing.series.emplace_back(one.split.fact.name, static_cast<double>(failures_of(one).size()));
-  return {std::move(avoided), std::move(failing)};
+  std::vector out{std::move(avoided), std::move(failing)};
+  std::erase_if(out, [](const parts::Metric& metric) { return metric.series.empty(); });
+  return out;
+}
+
+std::vector<std::string> ReleaseWatch::warnings() const {
+  if (splits(api::ServiceFilter()).empty()) return {};
+  const std::string node = node_without_splits_();
+  if (node.empty()) return {};
+  return {"the node " + node + " runs a release without splits, so its callers also call versions with a share of 0"};
 }
 
 }  // namespace muster::app

@@ -21,9 +21,11 @@ class ReleaseWatch final : public parts::Reporter {
   /// Asks all nodes how many clients watch a service. It calls `done` before or after it returns, or never.
   using CountWatchers = std::function<void(const std::string& service, std::function<void(std::uint64_t)> done)>;
 
-  /// The reference must outlive this object.
-  ReleaseWatch(api::Registry& registry, CountWatchers count_watchers)
-      : registry_(registry), count_watchers_(std::move(count_watchers)) {}
+  /// `node_without_splits` is as in api::v1::ReleaseActions. The reference must outlive this object.
+  ReleaseWatch(api::Registry& registry, CountWatchers count_watchers, std::function<std::string()> node_without_splits)
+      : registry_(registry),
+        count_watchers_(std::move(count_watchers)),
+        node_without_splits_(std::move(node_without_splits)) {}
 
   /// All nodes get all reports, so only the one that a client has sent it to acts on it.
   void take(const model::CallerReport& report, bool is_from_peer);
@@ -36,6 +38,7 @@ class ReleaseWatch final : public parts::Reporter {
   /// Empty if the service has no split.
   std::string split_document(const std::string& service) const;
   std::vector<parts::Metric> metrics() const override;
+  std::vector<std::string> warnings() const override;
 
  private:
   struct Calls {
@@ -49,7 +52,9 @@ class ReleaseWatch final : public parts::Reporter {
 
   api::Registry& registry_;
   CountWatchers count_watchers_;
+  std::function<std::string()> node_without_splits_;
   AvoidedInstances avoided_;
+  std::size_t witnesses_ = 0;                   ///< the callers of all judges
   mutable std::map<std::string, Calls> calls_;  ///< by service; judged() adds and renews them
 };
 

@@ -24,8 +24,7 @@ std::string note_on(const core::ServiceSplit& split, const core::Portion& portio
     return why + (portion.is_drained ? ", so the guard has taken it back."
                                      : ". The guard has taken it back, but no other version has an instance UP.");
   }
-  if (is_judged(portion) && calls.judge.verdict() == Verdict::failing)
-    return comparison_text(portion.version, calls.judge.comparison()) + ".";
+  if (is_failing(portion, calls)) return comparison_text(portion.version, calls.judge.comparison()) + ".";
   if (!portion.has_share() || portion.gets_its_share() ||
       std::ranges::none_of(split.portions->all(), &core::Portion::gets_its_share))
     return "";
@@ -34,6 +33,10 @@ std::string note_on(const core::ServiceSplit& split, const core::Portion& portio
 }
 
 }  // namespace
+
+bool is_failing(const core::Portion& portion, const PortionCalls& calls) {
+  return is_judged(portion) && calls.judge.verdict() == Verdict::failing;
+}
 
 std::string shares_text(const model::Split& split) {
   std::string out;
@@ -56,7 +59,7 @@ std::vector<std::string> failures_of(const JudgedSplit& judged) {
     if (portion.instances == 0) continue;
     if (portion.is_taken_back)
       out.push_back(comparison_text(portion.version, judged.split.taken_back.at(portion.version)));
-    else if (is_judged(portion) && calls.judge.verdict() == Verdict::failing)
+    else if (is_failing(portion, calls))
       out.push_back(comparison_text(portion.version, calls.judge.comparison()));
   }
   return out;

@@ -23,6 +23,9 @@ struct JudgedSplit {
   const std::vector<PortionCalls>* calls = nullptr;
 };
 
+/// Whether it is a named version that has a share, and fails clearly more often than the others.
+bool is_failing(const core::Portion& portion, const PortionCalls& calls);
+
 /// Such as "2.0 gets 5 %, and all other versions 95 %, with a guard".
 std::string shares_text(const model::Split& split);
 /// Such as "2.0 has failed 12 of 12 calls, and the other versions 70 of 7000, as 2 callers report".

@@ -36,8 +36,6 @@ void VersionJudge::Baseline::add(model::CallCounts more, core::Monotonic now, co
 
 void VersionJudge::add(const std::string& caller, model::CallCounts own, model::CallCounts others,
                        core::Monotonic now) {
-  forget_silent_callers(now);
-  if (callers_.size() >= callers_max && !callers_.contains(caller)) return;
   Witness& witness = callers_[caller];
   witness.baseline.add(others, now, baseline_memory);
   baseline_.add(others, now, baseline_memory);
@@ -50,13 +48,11 @@ void VersionJudge::add(const std::string& caller, model::CallCounts own, model::
   comparison_.own += own;
   comparison_.others += others;
   comparison_.callers = callers_.size();
-  good_calls_ += own.calls;
+  good_calls_ = witness.score >= suspicious_score ? 0 : good_calls_ + own.calls;
   judge(now);
 }
 
 void VersionJudge::forget_silent_callers(core::Monotonic now) {
-  using std::chrono::seconds;
-  if (std::chrono::floor<seconds>(now) == std::chrono::floor<seconds>(baseline_.at)) return;
   std::erase_if(callers_, [now](const auto& item) { return now - item.second.baseline.at > caller_memory; });
 }
 

@@ -28,17 +28,18 @@ enum class Verdict : std::uint8_t { pending, passed, failing };
 ///   is failing only if it is not cleared meanwhile, and new calls then bring the score up again.
 class VersionJudge {
  public:
-  /// Further callers are not heard.
-  static constexpr std::size_t callers_max = 2'000;
-
   /// Takes what one caller has seen since its last report.
   void add(const std::string& caller, model::CallCounts own, model::CallCounts others, core::Monotonic now);
 
+  /// Call it once a second.
+  void forget_silent_callers(core::Monotonic now);
+
   Verdict verdict() const;
-  /// The calls since the suspicion began.
+  /// The calls since the version was last cleared.
   const model::Comparison& comparison() const { return comparison_; }
-  /// Those that have reported in the last minute, as of the last report.
+  /// Those that have reported in the last minute.
   std::size_t callers() const { return callers_.size(); }
+  bool knows(const std::string& caller) const { return callers_.contains(caller); }
 
  private:
   /// Calls to the other versions. They count less as they age.
@@ -54,7 +55,6 @@ class VersionJudge {
     double score = 0;  ///< in this round
   };
 
-  void forget_silent_callers(core::Monotonic now);
   double usual_rate(const Witness& witness, model::CallCounts others) const;
   double score() const;
   void judge(core::Monotonic now);
@@ -65,7 +65,7 @@ class VersionJudge {
   Baseline latest_;  ///< of the last seconds, so that a sudden failure of all versions shows at once
   std::optional<core::Monotonic> suspected_at_;
   bool is_failing_ = false;
-  std::uint64_t good_calls_ = 0;  ///< since the last suspicion
+  std::uint64_t good_calls_ = 0;  ///< since the last suspicion, also that of a single caller
   model::Comparison comparison_;  ///< since the version was last cleared
 };
 

@@ -139,9 +139,8 @@ OwnFacts Alerts::own_facts() const {
 
 void Alerts::review() {
   const ClusterFacts facts = status_.cluster_facts(/*with_retired=*/true);
-  const bool retirements_changed =
-      std::exchange(facts_revision_, registry_.facts_revision()) != registry_.facts_revision();
-  if (retirements_changed) {  // the list of retirements has less room
+  const bool facts_changed = std::exchange(facts_revision_, registry_.facts_revision()) != registry_.facts_revision();
+  if (facts_changed) {  // a retirement can be forgotten before the service that it covers
     events_.empty_services().forget_if([this](const api::v1::GoneService& service) {
       return retirements_.covers(peer::RetiredKind::service, service.name, service.since_ms);
     });
@@ -165,7 +164,7 @@ void Alerts::review() {
       registry_.notify(core::PeerDown{peer.origin, /*left=*/true});
   missing_nodes_.update(facts, retirements_, Clock::monotonic() - status_.self().started >= list_settled_after);
   std::vector<peer::Fault> faults = own_faults_.update(own_facts(), facts);
-  const bool changed = faults != faults_ || retirements_changed || refusals.revision() != refusals_revision_;
+  const bool changed = faults != faults_ || facts_changed || refusals.revision() != refusals_revision_;
   refusals_revision_ = refusals.revision();
   for (const peer::Fault& fault : faults)
     if (is_about_a_limit(fault) && std::ranges::find(faults_, fault) == faults_.end())

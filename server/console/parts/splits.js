@@ -23,7 +23,7 @@ const lookOfVerdict = (verdict) => VERDICTS[verdict] ?? { tone: 'quiet', icon: '
 
 /** @param {Split} split */
 export const hasFailed = ({ versions }) =>
-  versions.some(({ verdict }) => verdict === 'failing' || verdict === 'taken_back');
+  versions.some(({ verdict, instances }) => instances > 0 && ['failing', 'taken_back'].includes(verdict));
 
 /** "2.0 gets 5% (pending), the others 95%." @param {Split} split */
 function sharesSentence({ versions }) {

@@ -157,12 +157,9 @@ export function whySentence(instance, { cause, since, by }) {
   }
 }
 
-/** The lease of an unreachable instance is late too, which tells nothing more. A split keeps an instance out of
- * service even after its other causes have ended. @param {Instance} instance @returns {Why[]} */
-export const causesOf = ({ why, unreachable, share, status }) => [
-  ...why.filter(({ cause }) => cause !== 'split' && !(unreachable && cause === 'late')),
-  ...(share?.percent === 0 && status !== 'UP' ? [{ cause: 'split', since: null, by: null }] : []),
-];
+/** The lease of an unreachable instance is late too, which tells nothing more.
+ * @param {Instance} instance @returns {Why[]} */
+export const causesOf = ({ why, unreachable }) => why.filter(({ cause }) => !(unreachable && cause === 'late'));
 
 /** @param {Instance} instance @param {import('../lib/documents.js').ServiceState} [service] if the page says since
  *   when that is out. A check's first timeout is a little earlier, and a second time would only confuse. */

@@ -93,6 +93,8 @@ std::size_t memory_of_check_target(const CheckTarget& target) {
 std::size_t memory_of_live_instance(const Entry& entry) {
   const model::Payload& payload = entry.record.registration->payload;
   std::size_t bytes = memory_of(entry);
+  constexpr std::size_t allotment_bytes = 500;
+  if (entry.allotment) bytes += allotment_bytes + (entry.record.metadata_overrides ? bytes : 0);  // it copies patches
   // The zone names a scope in SelfPreservation. A short payload cannot have a long one, and need not be unpacked.
   constexpr std::size_t short_payload_bytes = 1024;
   if (payload.size() > short_payload_bytes) bytes += zone_of(entry.record, model::unpacked(*payload)).size();

@@ -15,8 +15,6 @@ namespace muster::core {
 namespace {
 
 /// The id of such a cancel is "n" for a node or "s" for a service, and then the name in hexadecimal.
-constexpr std::string_view cancelled_retirements_service = "muster-retirements";
-
 std::optional<Key> key_of_cancelled_retirement(std::string_view id) {
   std::string name;
   for (std::size_t at = 1; at + 2 <= id.size(); at += 2) {

@@ -24,7 +24,7 @@ enum class FactKind : std::uint8_t { request, retired_service, retired_node, spl
 struct FactRules {
   std::string_view name;  ///< it is stored, so it never changes
   std::chrono::hours memory;
-  /// The oldest are forgotten above this number. If the kind has a keeper, new ones are refused instead.
+  /// The oldest are forgotten above this number. If a keeper keeps them all, new ones are refused instead.
   std::size_t count_max;
   /// The fact outlasts `memory` while the one of this kind with the same name has a value.
   std::optional<FactKind> keeper = {};
@@ -66,6 +66,9 @@ bool is_fact(const Record& record);
 Fact fact_in(const Key& key, const Record& record);
 /// The kind and the name are not part of the record.
 Record record_of(const Fact& fact);
+
+/// The service in which releases up to 0.7.0 store retirements.
+inline constexpr const char* cancelled_retirements_service = "muster-retirements";
 
 /// Releases up to 0.7.0 store a retirement or a request as the dated cancel of an instance that never existed. Returns
 /// that as a fact, or none for any other record.

@@ -5,9 +5,9 @@
 
 #include "server/core/encoding/facts.hpp"
 
-// Some requests are about something that has no record, or none that this node knows. Each is stored as a fact of the
+// Some requests are about something that has no record, or none that this node knows. Most are stored as facts of the
 // kind FactKind::request, of which only the time matters. But the drains of a host merge as those of an instance do, so
-// an instance that never existed carries them.
+// an instance that never existed carries them. And removal_of_checked_at() is a cancel within its own service.
 namespace muster::core {
 
 /// The service of those instances. They can affect every team, so only a role for all services covers it.

@@ -12,7 +12,7 @@ namespace muster::core {
 bool Facts::put(const PutFact& command) {
   Fact fact = fact_named_by(command.key);
   const std::optional<Fact> before = find(command.key);
-  if (!before && rules_of(fact.kind).keeper && queue_of(fact.kind).size() >= count_max(fact.kind)) return false;
+  if (!before && !make_room(fact.kind)) return false;
   Slot& slot = records_.slot(command.key);
   fact.value = command.value;
   fact.by = records_.by();
@@ -28,10 +28,11 @@ void Facts::install(Slot& slot, Record record) {
   if (!is_fact(record)) return forget(slot);
   Fact fact = fact_in(slot.key(), record);
   fact.since_ms = std::min(static_cast<WallMs>(fact.at_ms), time_.wall_ms());
+  const bool is_news = fact.value || find(slot.key()).value_or(Fact()).value;
   records_.replace_quietly(slot, std::move(record));
   enqueue(slot, fact.kind, fact.since_ms);
   apply(fact);
-  if (fact.kind != FactKind::request) news_.push_back(std::move(fact));
+  if (is_news && fact.kind != FactKind::request) news_.push_back(std::move(fact));
 }
 
 void Facts::pass_time() {
@@ -76,6 +77,17 @@ std::size_t Facts::count_max(FactKind kind) const {
   const std::size_t count = rules_of(kind).count_max;
   if (kind != FactKind::request) return count;
   return std::min(count, settings_.limits.memory.archive_bytes / 2 / request_bytes);
+}
+
+/// A kind without a keeper may exceed its limit until the next pass_time().
+bool Facts::make_room(FactKind kind) {
+  if (!rules_of(kind).keeper || queue_of(kind).size() < count_max(kind)) return true;
+  const auto slots = queue_of(kind) | std::views::values;
+  const auto spare =
+      std::ranges::find_if(slots, [this](const Slot* one) { return !is_kept(fact_named_by(one->key())); });
+  if (spare == slots.end()) return false;
+  forget(**spare);
+  return true;
 }
 
 bool Facts::is_kept(const Fact& fact) const {

@@ -40,7 +40,7 @@ class Facts {
     for (const Queue& queue : queues_)
       for (const auto& [place, slot] : queue) visit(*slot);
   }
-  /// Those that were written or have arrived since the last call.
+  /// Those that have begun, changed or ended since the last call.
   std::vector<Fact> take_news() { return std::exchange(news_, {}); }
 
  private:
@@ -49,6 +49,7 @@ class Facts {
 
   Queue& queue_of(FactKind kind) { return queues_.at(static_cast<std::size_t>(kind)); }
   std::size_t count_max(FactKind kind) const;
+  bool make_room(FactKind kind);
   bool is_kept(const Fact& fact) const;
   Fact fact_of(const Slot& slot) const;
   void enqueue(Slot& slot, FactKind kind, WallMs since_ms);

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include <cmath>
-#include <limits>
+#include <memory>
 #include <ranges>
 #include <utility>
 
@@ -11,15 +11,26 @@
 namespace muster::core {
 namespace {
 
-/// Rounding changes a weight of this size by about 1 %. Greater ones would cost memory: Spring's `weighted` keeps a
-/// list as long as their sum.
+/// Rounding changes a weight of this size by about 1 %.
 constexpr double least_exact_weight = 40;
-constexpr int factor_bits = 6;
 
-double in_steps(double factor) {
+/// Rounds the factor of a portion beside another one, so that their shares are wrong by under half a percentage point.
+/// Shares that are far apart allow longer steps.
+double in_steps(double factor, model::Share share, model::Share other) {
+  constexpr int fine_bits = 6, coarse_bits = 4, far_apart = 12;
+  const int bits = std::max(share, other) >= far_apart * std::min(share, other) ? coarse_bits : fine_bits;
   int exponent = 0;
   const double mantissa = std::frexp(factor, &exponent);
-  return std::ldexp(std::round(std::ldexp(mantissa, factor_bits)), exponent - factor_bits);
+  return std::ldexp(std::round(std::ldexp(mantissa, bits)), exponent - bits);
+}
+
+/// Returns the factor that makes these weights whole numbers with little error. It keeps them small, since Spring's
+/// `weighted` repeats a round as long as their sum. Precondition: they are sorted, and there is one.
+double scale_for(const std::vector<double>& weights) {
+  const double least = weights.front();
+  const bool can_least_be_one = weights.size() > 1 && weights[1] >= least_exact_weight * least;
+  const int doublings = std::max(0, -std::ilogb(least / least_exact_weight));
+  return std::min(can_least_be_one ? 1 / least : std::ldexp(1, doublings), model::metadata_weight_max / weights.back());
 }
 
 std::uint32_t weight_in(const Portion& portion, std::uint32_t own_weight) {
@@ -51,7 +62,7 @@ void Portions::count(const Entry& entry, bool adds) {
   const model::PayloadView payload = model::unpacked(*entry.record.registration->payload);
   Portion& portion = portions_[place_of(version_in(entry.record, payload))];
   const auto change = [adds](auto& number, std::uint32_t by = 1) { adds ? number += by : number -= by; };
-  const std::uint32_t weight = weight_of(entry.record, payload).passing;
+  const std::uint32_t weight = current_weight(entry.record, payload);
   const bool is_up = entry.visible == Status::up || entry.is_drained_by_split();
   change(portion.instances);
   if (is_up) change(portion.up);
@@ -69,15 +80,16 @@ std::vector<double> Portions::factors() const {
       *std::ranges::max_element(portions_, {}, [](const Portion& one) { return one.gets_its_share() ? one.up : 0; });
   if (!largest.gets_its_share()) return out;
   const auto share_per_weight = [](const Portion& one) { return one.share / static_cast<double>(one.weight_sum); };
-  double least = std::numeric_limits<double>::max(), most = 0;
+  std::vector<double> weights;  // the two least of each portion, and its greatest
   for (auto&& [portion, factor] : std::views::zip(portions_, out)) {
     if (!portion.gets_its_share()) continue;
-    factor = in_steps(share_per_weight(portion) / share_per_weight(largest));
-    least = std::min(least, factor * portion.weights.begin()->first);
-    most = std::max(most, factor * portion.weights.rbegin()->first);
+    factor = in_steps(share_per_weight(portion) / share_per_weight(largest), portion.share, largest.share);
+    for (const std::uint32_t own : portion.weights | std::views::keys | std::views::take(2))
+      weights.push_back(factor * own);
+    if (portion.weights.size() > 2) weights.push_back(factor * portion.weights.rbegin()->first);
   }
-  const int doublings = std::max(0, -std::ilogb(least / least_exact_weight));
-  const double scale = std::min(std::ldexp(1, doublings), model::metadata_weight_max / most);
+  std::ranges::sort(weights);
+  const double scale = scale_for(weights);
   for (double& factor : out) factor *= scale;
   return out;
 }
@@ -101,7 +113,7 @@ void Portions::allot(Entry& entry) const {
   auto out = std::make_shared<Allotment>();
   out->portion = static_cast<std::uint32_t>(place_of(version_in(entry.record, payload)));
   const Portion& portion = portions_[out->portion];
-  out->own_weight = weight_of(entry.record, payload).passing;
+  out->own_weight = current_weight(entry.record, payload);
   out->weight = weight_in(portion, out->own_weight);
   out->is_drained = portion.is_drained && entry.visible == Status::up;
   if (entry.record.metadata_overrides) out->patches = *entry.record.metadata_overrides;

@@ -3,7 +3,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -58,7 +57,6 @@ class Portions {
   std::size_t place_of(std::string_view version) const;
   /// The part of the calls that a portion gets now.
   model::Share present_share(const Portion& portion) const;
-  bool is_guarded() const { return is_guarded_; }
 
  private:
   std::vector<double> factors() const;

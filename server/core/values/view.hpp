@@ -56,9 +56,9 @@ struct Standing {
 
 /// What the split of its service makes of an instance. See portions.hpp.
 struct Allotment {
-  std::uint32_t portion = 0;  ///< its place in Portions::all()
-  std::uint32_t share = 0;    ///< that of its portion, as a model::Share; 0 if the guard has taken it back
-  std::uint32_t own_weight = 0;
+  std::uint32_t portion = 0;     ///< its place in Portions::all()
+  std::uint32_t share = 0;       ///< that of its portion, as a model::Share; 0 if the guard has taken it back
+  std::uint32_t own_weight = 0;  ///< the one that applies now
   std::uint32_t weight = 0;
   bool is_drained = false;         ///< it would be UP without the split
   MetadataOverrides patches = {};  ///< those of the record, with the weight and the share
@@ -82,6 +82,9 @@ struct Entry {
   bool presumed_dead() const { return presumed_dead_s != 0; }
   bool is_up_or_idle() const { return visible == Status::up || standing.is_idle; }
   bool is_drained_by_split() const { return allotment && allotment->is_drained; }
+  bool has_share() const { return allotment && allotment->share > 0; }
+  /// Whether a split keeps it out of service, or would if nothing else did.
+  bool lacks_share() const { return allotment && allotment->share == 0 && visible != Status::up; }
   /// What readers see in place of the registered metadata. May be null.
   const MetadataOverrides* shown_patches() const {
     return allotment ? &allotment->patches : record.metadata_overrides.get();

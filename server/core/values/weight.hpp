@@ -13,8 +13,7 @@ model::Weight weight_of(const Record& record, const model::PayloadView& payload)
 /// The one of its two own weights that applies now.
 std::uint32_t current_weight(const Record& record, const model::PayloadView& payload);
 
-// The same as readers see them.
-model::Weight weight_of(const Entry& entry, const model::PayloadView& payload);
+/// The same as readers see it.
 std::uint32_t current_weight(const Entry& entry, const model::PayloadView& payload);
 
 }  // namespace muster::core

@@ -156,6 +156,8 @@ class WithNodes(unittest.TestCase):
             (healthy().mark_service("mostly_silent"), "ServiceMostlySilent"),
             (healthy().mark_service("address_taken"), "AddressTaken"),
             (healthy().add("muster_flapping_instances", 'instance="n0",service="orders"', 1), "InstanceFlapping"),
+            (healthy().add("muster_instances_avoided", 'instance="n0",service="orders"', 1), "InstanceAvoided"),
+            (healthy().add("muster_versions_failing", 'instance="n0",service="orders"', 1), "VersionFails"),
             (healthy().add("muster_endless_drain_age_seconds", 'instance="n0",host="h"', 3601), "DrainForgotten"),
             (healthy().preserve_all(0, 1, 2), "ServiceDown"),
             (healthy().retire_n2().set('.*instance="n[12]"', "stale", range(20, STEPS + 1)), "NodesMissing"),

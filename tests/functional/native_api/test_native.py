@@ -123,6 +123,7 @@ class Native(musterd.DaemonTest):
 
     def test_every_get_has_a_tag(self):
         self.register("tagged", "a")
+        self.daemon.put("/v1/services/tagged/split", {"shares": {"2.0": 5}})
         document = self.daemon.get("/openapi.json").json()
         for path, operations in document["paths"].items():
             # Nobody caches a stream or a backup.

@@ -110,6 +110,60 @@ class EveryReader(unittest.TestCase):
             self.assertIn(self.node.post("/v1/reports", body).status, (400, 413), body)
         report(self.node, "c", ejected=["unknown"], field_of_a_later_client=1)
 
+    def test_tools_that_send_back_what_they_have_read_keep_the_own_weights(self):
+        for api in ("native", "nacos", "consul"):
+            self.start(api, api, 2, 1)
+            self.node.put(f"/v1/services/{api}/split", {"shares": {"2.0": 50}})
+        native = self.apis.path("native", "127.1.0.3")
+        self.assertEqual(self.node.put(native, self.node.get(native).json()).status, 200)
+        for host in json.loads(self.apis.nacos("GET", "instance/list", serviceName="nacos"))["hosts"]:
+            self.apis.nacos("PUT", "instance", serviceName="nacos", ip=host["ip"], port=80, weight=host["weight"],
+                            metadata=json.dumps({**host["metadata"], "team": "a"}))
+        own = self.apis.consul.get("agent/service/consul-127.1.0.3").json()
+        self.assertEqual((own["Meta"], own["Weights"]["Passing"]), ({"version": "2.0"}, 1))
+        for api in ("native", "nacos"):
+            self.node.delete(f"/v1/services/{api}/split")
+            self.assertEqual(set(self.weights(api, api).values()), {1})
+            self.assertNotIn("muster-share", self.node.get(f"/v1/services/{api}").text)
+
+    def test_the_shares_hold_while_checks_warn(self):
+        for number, version in enumerate(("1.0", "2.0")):
+            self.apis.consul.register("web", ID=version, Address=f"127.1.0.{number + 1}", Port=80,
+                                      Meta={"version": version}, Weights={"Passing": 10, "Warning": 1},
+                                      Check={"TTL": "1h", "Status": "warning" if version == "1.0" else "passing"})
+        self.node.put("/v1/services/web/split", {"shares": {"2.0": 5}})
+        self.all_send("web", ["127.1.0.2"], 5, readers=("native", "eureka", "nacos", "dns"))
+        old, new = [one["Service"]["Weights"] for one in self.apis.consul.get("health/service/web").json()]
+        self.assertAlmostEqual(100 * new["Passing"] / (old["Warning"] + new["Passing"]), 5, delta=0.3)
+
+    def test_a_switch_needs_an_instance_that_can_take_the_calls(self):
+        start(self.node, "green", "green")
+        register(self.node, "orders", "standby", metadata={"version": "old", "muster-reserve": "true"})
+        self.assertEqual(self.node.put(SPLIT, {"shares": {"green": 0}}).status, 200)
+        self.assertEqual(statuses(self.node), {"green": "OUT_OF_SERVICE", "standby": "UP"})
+        self.node.put(SPLIT, {"shares": {"green": 100}})
+        register(self.node, "orders", "blue", metadata={"version": "blue"}, lease={"interval_s": 1, "duration_s": 900})
+        musterd.eventually(10, lambda: self.assertEqual(self.node.get(path("orders", "blue")).json()["lease"]["state"],
+                                                        "late"))
+        self.assertEqual(self.node.put(SPLIT, {"shares": {"blue": 100}}).status, 409)
+
+    def test_a_restore_gives_no_calls_to_an_instance_that_was_out_or_is_silent(self):
+        consul = self.apis.consul
+        consul.register("out", Address="127.1.0.1", Port=80, Check={"TTL": "1h", "Status": "passing"})
+        consul.put("agent/service/maintenance/out?enable=true")
+        consul.register("silent", Address="127.1.0.1", Port=81, Check={"TTL": "2s", "Status": "passing"})
+        instances = [self.apis.path(service, "127.1.0.1") for service in ("out", "silent")]
+        consul.put("agent/service/deregister/out")
+        self.node.delete(instances[1])
+        consul.register("clock", Address="127.1.0.1", Port=82, Check={"TTL": "2s", "Status": "passing"})
+        musterd.eventually(10, lambda: self.assertEqual(consul.addresses("clock"), []))
+        for instance in instances:
+            self.assertEqual(self.node.put(instance + "/restore").status, 204)
+        self.assertEqual([self.node.get(one).json()["status"] for one in instances], ["OUT_OF_SERVICE", "DOWN"])
+        self.node.delete(instances[0] + "/drain")
+        consul.put("agent/check/pass/service:silent")
+        self.assertEqual([self.node.get(one).json()["status"] for one in instances], ["UP", "UP"])
+
     def test_a_checked_instance_is_restored_with_its_patches(self):
         self.apis.consul.register("db", Address="127.1.0.1", Port=80, Check={"TTL": "1h", "Status": "passing"})
         self.apis.nacos("POST", "instance", serviceName="queue", ip="127.1.0.2", port=80, ephemeral="false")

@@ -92,7 +92,9 @@ TEST_CASE_METHOD(NodeWithFacts, "facts: at the limit, old retirements go, and ne
     CHECK(core::executed(result) == (kind != FactKind::split));
   }
   put(FactKind::split, "0", std::nullopt);
+  put(FactKind::split, "in its place");
   CHECK(core::executed(result));
+  CHECK_FALSE(has(FactKind::split, "0"));
 }
 
 TEST_CASE_METHOD(NodeWithFacts, "facts: what 0.7.0 has stored as a cancel becomes a fact") {

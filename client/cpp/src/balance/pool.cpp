@@ -8,8 +8,6 @@
 namespace muster::detail {
 namespace {
 
-constexpr std::uint32_t random_attempts = other_slots;
-
 /// How often a draw by weight may hit the first instance, before the second one is drawn without weights.
 constexpr int second_draws_max = 8;
 
@@ -101,8 +99,8 @@ Instance* Pool::pick(const CallOptions& options, std::uint32_t& attempt, bool ta
   const std::uint32_t size = table.usable_size.load(std::memory_order_acquire);
   if (size == 0) return nullptr;
   const auto at = [&table](std::uint32_t position) { return table.usable[position].load(std::memory_order_acquire); };
-  if (attempt > random_attempts) {
-    const std::uint32_t position = attempt - random_attempts - 1;
+  if (attempt > other_slots) {
+    const std::uint32_t position = attempt - other_slots - 1;
     return position < size ? at(position) : nullptr;
   }
   const auto by_weight = [&] { return at(table.by_weight.pick(size, random.bits())); };
@@ -181,7 +179,7 @@ Instance* Pool::pick_owner(std::string_view key, std::uint32_t& attempt) noexcep
   const Table& now = *table();
   // If all instances are ejected, all are used.
   const bool all_used = now.usable_size.load(std::memory_order_acquire) == now.all_size.load(std::memory_order_acquire);
-  for (; attempt <= random_attempts; ++attempt) {
+  for (; attempt <= other_slots; ++attempt) {
     Instance* instance = owner(attempt == 0 ? slot : other_slot(slot, attempt));
     // There is no instance if the list has just grown, and the position is that of another list.
     if (instance != nullptr && (all_used || !instance->ejected.load(std::memory_order_relaxed))) return instance;

@@ -39,6 +39,7 @@ void write_causes(muster::v1::JsonWriter& out, const FoundInstance& found, const
     cause(core::awaits_first_check(record) ? "check_pending" : "unreachable",
           core::time_of_write(record, record.unreachable->version), home);
   if (reports && !report_decides) cause("reported", core::reported_since(record), {});
+  if (found.entry->lacks_share()) cause("split", found.entry->times.updated_ms, {});
   if (found.facts.idle) cause("idle_reserve", found.entry->times.updated_ms, {});
   if (found.lease.state != core::LeaseState::ok)
     cause(core::to_string(found.lease.state), core::WallMs{found.lease.since_s} * 1000, home);

@@ -136,6 +136,16 @@ TEST_CASE("of 1,000 good versions, at most one is taken back in an hour") {
   CHECK(taken_back <= 1);
 }
 
+TEST_CASE("a version does not pass while the only caller that reaches it fails") {
+  const std::uint64_t failures = GENERATE(10U, 50U);
+  VersionJudge judge;
+  for (int second = 0; second < 600; second += 5) {
+    judge.add("busy", {50, failures}, {950, 9}, std::chrono::seconds(second));
+    judge.add("quiet", {}, {1, 0}, std::chrono::seconds(second));
+    REQUIRE(judge.verdict() == Verdict::pending);
+  }
+}
+
 TEST_CASE("a version passes after 1,000 good calls, but not without others to compare it with") {
   Canary canary(1, 2);
   canary.run(90, [](int, int) { return FailureRates{0, 0}; });

@@ -150,10 +150,11 @@ TEST_CASE("a missing node is remembered for a day, or until it is retired") {
 TEST_CASE("an address without a node is missed only if it was listed for some seconds") {
   const core::WallMs listed_ms = GENERATE(1000, 5000);
   MissingNodes nodes;
+  const RetiringNode retiring;
   const auto update = [&](std::size_t expected, core::WallMs now_ms) {
     ClusterFacts facts = linked_with({"b:1", "c:1"}, now_ms);
     facts.expected = expected;
-    nodes.update(facts, {}, true);
+    nodes.update(facts, retiring.retirements, true);
   };
   update(2, 0);
   update(3, 60'000);
