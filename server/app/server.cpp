@@ -431,35 +431,38 @@ api::Apis::Settings Server::api_settings_now() {
 }
 
 api::Apis::Sources Server::api_sources() {
-  return {.replicas = [this] { return cluster_ ? cluster_->replicas(scheme()) : api::eureka::Replicas{}; },
-          .documents = {
-              .node = [this](const auto& readable) { return status_->node_document(readable); },
-              .peers = [this](const auto& readable) { return status_->peers_document(readable); },
-              .diff = [this](const auto& readable) { return diff_document(status_->cluster_facts(), readable); },
-              .events =
-                  [this](const auto& query, const auto& done) {
-                    EventHistory& history = events_.history();
-                    const bool refills = api::may_lack_instances(registry_);
-                    history.find(refills ? history.without_stale_removals(query) : query, done);
-                  },
-              .watchers = [this](const api::v1::WatchersQuery& query,
-                                 WatcherCensus::Done done) { return census_.ask(query, std::move(done)); },
-              .calls = [this](const auto& query, const auto& done) { return census_.ask_for_calls(query, done); },
-              .gone_services = [this] { return status_->gone_services(); },
-              .certificate_expiry = [this] { return credentials_.certificate_expiry_ms(); },
-              .alerts = [this](const auto& readable) { return alerts_->document(readable); },
-              .retire =
-                  [this](peer::RetiredKind kind, std::string name, const core::Caller& caller) {
-                    return retire_requests_->retire(kind, std::move(name), caller);
-                  },
-              .recovery = recovery_actions(),
-              .flapping_services = [this] { return attention_.flapping_services(); },
-              .disrupted_services = [this] { return events_.history().outages().services(); },
-              .history = [this](const auto& query, const auto& done) { history_requests_.ask(query, stopped_, done); },
-              .releases = release_actions()},
-          .operations = {.ready = [this] { return status_->ready(); },
-                         .readyz_refusal = [this] { return status_->readyz_refusal(); },
-                         .metrics = [this](const auto& done) { metrics_->send(done); }}};
+  return {
+      .replicas = [this] { return cluster_ ? cluster_->replicas(scheme()) : api::eureka::Replicas{}; },
+      .documents = {.node = [this](const auto& readable) { return status_->node_document(readable); },
+                    .peers = [this](const auto& readable) { return status_->peers_document(readable); },
+                    .diff = [this](const auto& readable) { return diff_document(status_->cluster_facts(), readable); },
+                    .events =
+                        [this](const auto& query, const auto& done) {
+                          EventHistory& history = events_.history();
+                          const bool refills = api::may_lack_instances(registry_);
+                          history.find(refills ? history.without_stale_removals(query) : query, done);
+                        },
+                    .watchers = [this](const api::v1::WatchersQuery& query,
+                                       WatcherCensus::Done done) { return census_.ask(query, std::move(done)); },
+                    .calls = [this](const auto& query, const auto& done) { return census_.ask_for_calls(query, done); },
+                    .gone_services = [this] { return status_->gone_services(); },
+                    .certificate_expiry = [this] { return credentials_.certificate_expiry_ms(); },
+                    .alerts = [this](const auto& readable) { return alerts_->document(readable); },
+                    .retire =
+                        [this](peer::RetiredKind kind, std::string name, const core::Caller& caller) {
+                          return retire_requests_->retire(kind, std::move(name), caller);
+                        },
+                    .recovery = recovery_actions(),
+                    .flapping_services = [this] { return attention_.flapping_services(); },
+                    .disrupted_services = [this] { return events_.history().outages().services(); },
+                    .history =
+                        [this](const auto& query, const auto& done) {
+                          history_requests_.ask(query, std::bind_front(&StoppedServices::rules_out, &stopped_), done);
+                        },
+                    .releases = release_actions()},
+      .operations = {.ready = [this] { return status_->ready(); },
+                     .readyz_refusal = [this] { return status_->readyz_refusal(); },
+                     .metrics = [this](const auto& done) { metrics_->send(done); }}};
 }
 
 api::v1::RecoveryActions Server::recovery_actions() {

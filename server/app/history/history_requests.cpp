@@ -7,7 +7,6 @@
 #include "server/api/lists/json_list.hpp"
 #include "server/app/history/reading.hpp"
 #include "server/app/process/clock.hpp"
-#include "server/app/status/stopped_services.hpp"
 
 namespace muster::app {
 namespace {
@@ -18,14 +17,13 @@ constexpr std::size_t histories_of_all_max = 64;
 
 }  // namespace
 
-void HistoryRequests::ask(const api::v1::HistoryQuery& query, const StoppedServices& stopped,
-                          const api::v1::HistoryDone& done) {
+void HistoryRequests::ask(const api::v1::HistoryQuery& query, IsMissed is_missed, const api::v1::HistoryDone& done) {
   const auto own =
       std::ranges::count_if(open_, [&](const Request& one) { return one.query.events.reader == query.events.reader; });
   if (own >= (open_.size() < histories_of_all_max ? histories_per_reader_max : 1) ||
       open_.size() >= 2 * histories_of_all_max)
     return done(api::v1::busy_problem());
-  open_.push_back({query, &stopped, done});
+  open_.push_back({query, std::move(is_missed), done});
   if (open_.size() == 1) begin();
 }
 
@@ -38,7 +36,7 @@ void HistoryRequests::begin() {
   std::optional<std::vector<PresentOutage>> present;
   if (registry_.ready()) {
     for (PresentOutage& one : present.emplace(events_.outages().present()))
-      one.is_missed = one.is_missed || open_.front().stopped->rules_out(one.service);
+      one.is_missed = one.is_missed || open_.front().is_missed(one.service);
   }
   go_on(std::make_shared<history::Reading>(open_.front().query, Clock::wall_ms(), std::move(present)));
 }

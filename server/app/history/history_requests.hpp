@@ -1,7 +1,9 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <memory>
+#include <string>
 
 #include <boost/asio/io_context.hpp>
 
@@ -14,7 +16,6 @@ namespace muster::app {
 namespace history {
 class Reading;
 }
-class StoppedServices;
 
 /// Answers GET /v1/history. A history can take 50 MB and half a second, so one is made at a time, on a thread of its
 /// own, and the readers take turns. Call every member on the registry loop.
@@ -24,8 +25,9 @@ class HistoryRequests {
   HistoryRequests(boost::asio::io_context& loop, Log& log, EventHistory& events, const RegistryLoop& registry)
       : events_(events), registry_(registry), worker_(loop, log, /*jobs_max=*/1) {}
 
-  /// `stopped` must outlive the request.
-  void ask(const api::v1::HistoryQuery& query, const StoppedServices& stopped, const api::v1::HistoryDone& done);
+  /// Whether a service without instances has callers, or has failed before it was stopped.
+  using IsMissed = std::function<bool(const std::string& service)>;
+  void ask(const api::v1::HistoryQuery& query, IsMissed is_missed, const api::v1::HistoryDone& done);
   /// Forgets the open requests, without a response. Drop the searches of the events too.
   void stop();
   Background& worker() { return worker_; }
@@ -33,7 +35,7 @@ class HistoryRequests {
  private:
   struct Request {
     api::v1::HistoryQuery query;
-    const StoppedServices* stopped;
+    IsMissed is_missed;
     api::v1::HistoryDone done;
   };
   using ReadingPtr = std::shared_ptr<history::Reading>;
