@@ -111,7 +111,7 @@ void Deregistrations::list(const ExchangePtr& exchange) {
   for (const core::EntryPtr& entry : found | std::views::take(listed_deregistrations_max))
     write_deregistration(out, *entry);
   out.close_array().boolean("truncated", found.size() > listed_deregistrations_max).close_object();
-  const std::string etag = etag_of(body);
+  const std::string etag = api::etag_of(body);
   exchange->respond(document_response(exchange->request, etag, std::move(body), json_type));
 }
 

@@ -35,7 +35,7 @@ Response Releases::split_response(const Exchange& exchange) const {
   std::string body = actions_.split_document(exchange.key.service);
   if (body.empty()) return problem_response(no_split(model::name_with_slashes(exchange.key.service)));
   if (exchange.request.method != Method::put) {
-    const std::string etag = etag_of(body);
+    const std::string etag = api::etag_of(body);
     return document_response(exchange.request, etag, std::move(body), json_type);
   }
   Response response;
