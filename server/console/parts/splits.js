@@ -23,7 +23,7 @@ const lookOfVerdict = (verdict) => VERDICTS[verdict] ?? { tone: 'quiet', icon: '
 
 /** @param {Split} split */
 export const hasFailed = ({ versions }) =>
-  versions.some(({ verdict, instances }) => instances > 0 && ['failing', 'taken_back'].includes(verdict));
+  versions.some(({ verdict, instances }) => instances > 0 && (verdict === 'failing' || verdict === 'taken_back'));
 
 /** "2.0 gets 5% (pending), the others 95%." @param {Split} split */
 function sharesSentence({ versions }) {

@@ -182,9 +182,10 @@ def split(method, body=None):
 
 
 TAKE_OUT = split("PUT", {"shares": {"2.0": 100}, "force": True})
+IS_SPLIT = has_series('muster_versions_failing{service="{0}"')
 SPLITS = (
-    Write("split", (CHECKED,), TAKE_OUT, has_series('muster_versions_failing{service="{0}"'), True),
-    Write("split-end", (CHECKED, TAKE_OUT), split("DELETE"), has_series('muster_versions_failing{service="{0}"'), False),
+    Write("split", (CHECKED,), TAKE_OUT, IS_SPLIT, True),
+    Write("split-end", (CHECKED, TAKE_OUT), split("DELETE"), IS_SPLIT, False),
 )
 OF_INSTANCES = (*REGISTRATIONS, *DEREGISTRATIONS, REMOVE_CHECK, *OVERRIDES)
 ALL = (*OF_INSTANCES, *RETIREMENTS, *SPLITS)

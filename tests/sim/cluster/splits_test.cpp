@@ -171,7 +171,7 @@ TEST_CASE_METHOD(SplitFleet, "split: a rollout changes a bounded number of weigh
   split({{{"2.0", 5000}}});
   const std::uint64_t before = cluster.node(0).revision();
   for (int number = 0; number < count; ++number) start("1.0-" + std::to_string(number), "2.0");
-  CHECK(cluster.node(0).revision() - before < 150 * count);
+  CHECK(cluster.node(0).revision() - before < std::uint64_t{150} * count);
 }
 
 TEST_CASE_METHOD(SplitFleet, "split: after any writes, the shares hold, and a reader that moves has the statuses") {

@@ -17,7 +17,7 @@ namespace muster::detail {
 /// that group's pools as if they were those of the service. client/CONTRACT.md has the rules.
 ///
 /// One writer at a time changes it, while calls read it. A call may see a mixture of the old and the new groups.
-class Split {
+class Split {  // NOLINT(clang-analyzer-optin.performance.Padding): `turn_` needs a cache line of its own
  public:
   Split(const BalancerSettings& settings, const Random& random) : settings_(settings), random_(random) {}
 
