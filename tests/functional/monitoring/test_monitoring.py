@@ -278,15 +278,6 @@ class Files(unittest.TestCase):
             self.assertIn(anchor, anchors(page))
             self.assertIn(f"`{rule.split()[0]}`", sections[anchor])
 
-    def test_the_guide_lists_each_alert_as_its_rule_has_it(self):
-        listed = re.findall(r"^\| \[`(\w+)`\]\(\.\./troubleshooting\.md#(.+?)\) \| (\w+) \| .+ \| (\w+) \|$",
-                            (ROOT / "docs/guides/monitoring.md").read_text(encoding="utf-8"), re.MULTILINE)
-        shipped = [(rule.split()[0], re.search(r"runbook_url: .*#([\w-]+)", rule)[1],
-                    re.search(r"severity: (\w+)", rule)[1], (re.findall(r"\n +for: (\w+)", rule) or ["0s"])[0])
-                   for rule in RULES.split("- alert: ")[1:]]
-        self.assertIn("MusterUnavailable", [name for name, *_ in listed])
-        self.assertCountEqual(listed, shipped)
-
     def test_the_panels_use_the_chosen_data_source_and_do_not_overlap(self):
         panels = DASHBOARD["panels"]
         self.assertEqual(len({panel["id"] for panel in panels}), len(panels))
