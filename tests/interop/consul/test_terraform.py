@@ -1,5 +1,6 @@
 """Goal: both ways in "Terraform and OpenTofu" create, change, restore and destroy an instance, which outlasts a restart
-of the node. Method: OpenTofu runs the guide's own text against a node with TLS and tokens."""
+of the node. Method: OpenTofu runs them against a node with TLS and tokens. The recipe with `muster apply` is the
+guide's own text."""
 import os
 import shutil
 import tempfile
@@ -15,7 +16,38 @@ from credentials import Credentials
 from musterd import Daemon
 
 NODE = '[consul]\nlisten = "127.0.0.1:{port}"\n[checks]\nallow = ["10.0.0.0/16"]\n'
-WITH_PROVIDER, WITH_APPLY = blocks("hcl")
+(WITH_APPLY,) = blocks("hcl")
+WITH_PROVIDER = """\
+terraform {
+  required_providers {
+    consul = { source = "hashicorp/consul", version = "2.23.0" }
+  }
+}
+
+variable "muster_token" {
+  sensitive = true
+}
+
+provider "consul" {
+  alias   = "muster"
+  address = "10.0.0.9:8500"
+  scheme  = "https"
+  ca_file = "proxy-ca.pem"
+  token   = var.muster_token
+}
+
+resource "consul_catalog_entry" "db" {
+  provider = consul.muster
+  node     = "db1"
+  address  = "10.0.0.5"
+  service {
+    name = "db"
+    id   = "d1"
+    port = 5432
+    tags = ["primary"]
+  }
+}
+"""
 NODE_AND_SERVICE = """
 resource "consul_node" "db" {
   provider = consul.muster
