@@ -6,6 +6,7 @@
 #include "client/cli/register/port.hpp"
 #include "client/cli/selection.hpp"
 #include "client/cli/service_names.hpp"
+#include "client/cli/split/instances.hpp"
 #include "client/cli/times.hpp"
 #include "client/cli/wording.hpp"
 
@@ -17,6 +18,7 @@ std::string reason_text(const Document& instance, const Document& why) {
   const std::string since = time_since(why["since"]);
   const std::string node = why["by"] ? "node " + why["by"].text() : "its node";
   if (cause.is("drained") || cause.is("overridden")) return override_text(instance["override"], why["since"]);
+  if (cause.is("split")) return no_share_text(instance);
   if (cause.is("reported") && is_disabled(instance))
     return "it registered through Nacos as disabled; `muster enable` puts it online";
   if (cause.is("reported") && instance["check"] && instance["reported_status"].is("DOWN") &&
