@@ -141,10 +141,11 @@ class CurlLines(ExampleTest):
         return done.stdout
 
     def follow_guide(self, page):
-        """Runs its lines that call the CLI, on two instances. The status must be calm afterwards."""
+        """Runs its lines that call the CLI, on two instances. The status must be calm afterwards.
+        Splits need versions and callers, so test_release_guides.py runs those."""
         muster_command.register(self.daemon, "orders", "o1", address="127.0.0.7")
         muster_command.register(self.daemon, "orders", "o2")
-        lines = re.findall(r"^ *\$ muster (.*)", read(page).replace("10.0.0.", "127.0.0."), re.MULTILINE)
+        lines = re.findall(r"^ *\$ muster (?!split )(.*)", read(page).replace("10.0.0.", "127.0.0."), re.MULTILINE)
         printed = [self.muster(line) for line in (*lines, "status")]
         self.assertRegex(printed[-1], CALM)
         self.assertIn("Instances  2: 2 up\n", printed[-1])
