@@ -67,7 +67,7 @@ void describe(CLI::App& app, Typed& typed, const std::vector<RegistryKind>& kind
   add("--spell", typed.spellings, "NAME", "Export a service with this upper and lower case")->allow_extra_args(false);
   add("--nacos-group", typed.group, "NAME", "The Nacos group of the services in muster; for dubbo, the URL's path");
   add("--nacos-namespace", typed.nacos_namespace, "ID", "The Nacos namespace of the services in muster");
-  app.add_flag("--reserve", typed.reserve, "Imports get calls only while their service has no working instance");
+  app.add_flag("--reserve", typed.reserve, "Imports get calls only while most instances of their service have failed");
   add("--reserve-below", typed.reserve_below, "NUMBER",
       "With --reserve: also while fewer instances of their service work (1)");
   add("--lease", typed.lease, "TIME", "How long copies outlast this program (imports 15m, exports 30s)");
