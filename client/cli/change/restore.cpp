@@ -45,9 +45,11 @@ int list_deregistrations(const Session& session, const std::vector<Document>& ro
 
 [[noreturn]] void nothing_to_restore(const Arguments& arguments, const std::string& what) {
   const bool is_filtered = arguments.has("--by") || arguments.has("--since");
-  throw Failure(exit_failed, "there is no " + std::string(is_filtered ? "such " : "") + "deregistration" + what +
-                                 " to undo; nothing was changed. `muster restore` lists those of the last hour, apart "
-                                 "from restored instances that await their heartbeat");
+  throw Failure(
+      exit_failed,
+      "there is no " + std::string(is_filtered ? "such " : "") + "deregistration" + what +
+          " to undo; nothing was changed. `muster restore` lists those of the last hour, apart "
+          "from restored instances that await their heartbeat. Eureka and Nacos clients return by themselves");
 }
 
 /// Leaves only the named instances in the batch. One that is registered is kept, so that the command can be repeated.
@@ -79,7 +81,9 @@ int run_restore(const Arguments& arguments) {
   Batch batch{.participle = "restored", .instances = read_deregistrations(session, arguments)};
   if (!arguments.has("SERVICE") && !arguments.has("--by")) return list_deregistrations(session, batch.instances);
   if (arguments.has("ID")) select_named_ids(session, arguments, batch);
-  if (batch.instances.empty() && batch.kept.empty()) nothing_to_restore(arguments, "");
+  if (batch.instances.empty() && batch.kept.empty())
+    nothing_to_restore(arguments,
+                       arguments.has("SERVICE") ? " in the service \"" + arguments.text("SERVICE") + "\"" : "");
   std::set<std::string> restored;
   batch.write = [&](const std::string& service, const std::string& id) {
     auto response = session.admin().request({.method = "PUT", .path = Admin::instance_path(service, id) + "/restore"});

@@ -21,26 +21,26 @@ Document group_of_version(const Document& split, const std::string& version) {
 }
 
 void warn_of_unknown_versions(const Document& split, const Shares& named, const Versions& versions) {
-  const auto known = std::ranges::to<std::vector>(std::views::keys(versions));
   for (const std::string& version : std::views::keys(named)) {
     if (group_of_version(split, version)["instances"].number() > 0) continue;
     note(std::format("warning: no instance of {} has the version {} now; {}", shown_service(split["service"].text()),
-                     version,
-                     known.empty() ? "none has the metadata `version`" : "its versions are " + first_of(known)));
+                     version, known_versions_text(versions)));
   }
 }
 
 void note_earlier_groups(const Document& earlier, const Document& split, const Shares& named) {
-  for (const Document& group : earlier["versions"].items()) {
+  for (const Document& group : split["versions"].items()) {
     const std::string version = group["version"].text();
     if (version.empty() || named.contains(version)) continue;
-    if (is_kept_out(group)) {
-      note(std::format("{} stays at 0%{}; name it to give it a share", version,
-                       group["verdict"].is("taken_back") ? ", since the guard has taken it back" : ""));
-    } else if (group["instances"].number() > 0) {
-      note(std::format("{} had {}, and is now one of the others, which share {}", version, percent_text(group["share"]),
-                       percent_text(group_of_version(split, "")["share"])));
-    }
+    const bool was_taken_back = group_of_version(earlier, version)["verdict"].is("taken_back");
+    note(std::format("{} stays at 0%{}; name it to give it a share", version,
+                     was_taken_back ? ", since the guard has taken it back" : ""));
+  }
+  for (const Document& group : earlier["versions"].items()) {
+    const std::string version = group["version"].text();
+    if (version.empty() || group_of_version(split, version) || group["instances"].number() == 0) continue;
+    note(std::format("{} had {}, and is now one of the others, which share {}", version, percent_text(group["share"]),
+                     percent_text(group_of_version(split, "")["share"])));
   }
 }
 
@@ -48,8 +48,8 @@ void note_earlier_groups(const Document& earlier, const Document& split, const S
 void note_returning_versions(const Document& split, const Versions& versions) {
   if (split && is_kept_out(group_of_version(split, ""))) return;
   std::vector<std::string> returning;
-  for (const auto& [version, was_out] : versions)
-    if (was_out && !group_of_version(split, version)) returning.push_back(version);
+  for (const auto& [version, state] : versions)
+    if (state.is_out && !version.empty() && !group_of_version(split, version)) returning.push_back(version);
   if (!returning.empty()) note("these versions were out of service, and get calls again: " + first_of(returning));
 }
 
@@ -59,8 +59,9 @@ Versions read_versions(Session& session, const std::string& service) {
   Versions versions;
   session.read_pages("/v1/instances", {{"service", service}}, [&](const Document& page) {
     for (const Document& instance : page["instances"].items()) {
-      const std::string version = instance["metadata"]["version"].text();
-      if (!version.empty()) versions[version] |= is_out_by_split(instance);
+      VersionState& state = versions[instance["metadata"]["version"].text()];
+      state.gets_calls |= instance["status"].is("UP");
+      state.is_out |= is_out_by_split(instance);
     }
   });
   return versions;
@@ -73,7 +74,7 @@ void note_consequences(const Document& earlier, const Document& split, const Sha
   if (std::ranges::none_of(std::views::values(named), [](double percent) { return percent > 0 && percent < 100; }))
     return;
   if (earlier["guard"] && !split["guard"]) note("the guard is off now; add --guard to keep it");
-  note("callers that know no weights can follow only a share of 0");
+  note("callers that ignore weights, as Spring's default balancer does, follow only a share of 0");
 }
 
 void note_end_of_split(const Versions& versions) {

@@ -1,17 +1,12 @@
 #pragma once
 
-#include <map>
 #include <string>
-#include <vector>
 
 #include "client/cli/session.hpp"
 #include "client/cli/split/shares.hpp"
 
 // Tells what a change of a split means, beyond what the user has typed.
 namespace muster::cli {
-
-/// The versions of a service's instances, each with whether a split keeps one of them out of service.
-using Versions = std::map<std::string, bool>;
 
 Versions read_versions(Session& session, const std::string& service);
 

@@ -100,15 +100,18 @@ int show_split(Session& session, const std::string& service, std::optional<std::
 }
 
 [[noreturn]] void split_refused(Session& session, const std::string& service, const Error& error,
-                                const std::vector<std::string>& kept_out) {
+                                const std::vector<std::string>& kept_out, const Versions& versions) {
   const Failure failure = failure_of(error);
+  std::string text = failure.what();
   if (error.problem == "no-calls-left") {
     if (const std::string doubt = session.doubt_about(service); !doubt.empty())
       throw Failure(exit_failed, doubt + "; nothing was changed. Add --force to split it before it registers");
+    note(shown_service(service) + ": " + known_versions_text(versions));
   }
-  if (kept_out.empty() || !is_one_of(error.problem, {"no-calls-left", "invalid-field"})) throw Failure(failure);
-  throw Failure(failure.code(), std::string(failure.what()) + " The request kept these at 0%: " + first_of(kept_out) +
-                                    ". Name one to give it a share; --end forgets them all.");
+  if (!kept_out.empty() && is_one_of(error.problem, {"no-calls-left", "invalid-field"}))
+    text += " The request kept these at 0%: " + first_of(kept_out) +
+            ". Name one to give it a share; --end forgets them all.";
+  throw Failure(failure.code(), text);
 }
 
 int set_split(Session& session, const Arguments& arguments, const Shares& named,
@@ -116,17 +119,13 @@ int set_split(Session& session, const Arguments& arguments, const Shares& named,
   const std::string service = arguments.text("SERVICE");
   const Document earlier = read_split(session, service);
   const Versions versions = read_versions(session, service);
-  // As a version without instances, it would take the share of those that it was meant for.
-  for (const char* word : {"others", "(others)"}) {
-    if (named.contains(word) && !versions.contains(word))
-      throw Failure(exit_usage, "name only versions; the others share what is left of 100%");
-  }
-  const std::vector<std::string> kept_out = versions_to_keep_out(earlier, named);
+  if (!arguments.has("--force")) refuse_mistyped_versions(earlier, named, versions);
+  const std::vector<std::string> kept_out = versions_to_keep_out(earlier, named, versions);
   const Document body = Document::object({{"shares", shares_document(named, kept_out)},
                                           {"guard", Document::boolean(arguments.has("--guard"))},
                                           {"force", Document::boolean(arguments.has("--force"))}});
   const auto response = session.admin().request({.method = "PUT", .path = split_path(service), .body = body.json()});
-  if (!response) split_refused(session, service, response.error(), kept_out);
+  if (!response) split_refused(session, service, response.error(), kept_out, versions);
   const Document split = session.read(response);
   const bool waits = timeout && has_judged_version(split) && !response->isolated;
   if (!waits) print_split_result(session, split);
@@ -166,7 +165,7 @@ Command split_command() {
                      {.name = "SHARE", .help = "VERSION=PERCENT, such as 2.0=5 or 2.0=0.5%", .repeats = true},
                      {.name = "--guard", .help = "Let the nodes take back a version whose calls fail more often"},
                      {.name = "--wait", .value = "TIME", .help = "Wait this long for the verdict. 0 looks only once"},
-                     {.name = "--force", .help = "Go on even if no instance that is UP would get calls"},
+                     {.name = "--force", .help = "Go on even if a name looks mistyped, or no instance would get calls"},
                      {.name = "--end", .help = "End the split, so that all versions get calls"}},
       .examples = {"muster split orders 2.0=5 --guard --wait 10m", "muster split orders 2.0=0",
                    "muster split orders --end"},

@@ -1,6 +1,8 @@
 #include "client/cli/split/verdict.hpp"
 
 #include <algorithm>
+#include <cstdint>
+#include <format>
 #include <optional>
 #include <thread>
 
@@ -42,11 +44,20 @@ std::optional<std::string> failure_in_split(const Document& split) {
 
 /// `2.0 is pending after 120 calls, of which 3 failed`.
 std::string pending_text(const Document& split) {
+  std::int64_t calls = 0, failures = 0;
+  for (const Document& group : split["versions"].items()) {
+    calls += group["calls"].number();
+    failures += group["failures"].number();
+  }
   std::vector<std::string> parts;
   for (const Document& group : split["versions"].items()) {
     if (!group["verdict"] || group["verdict"].is("passed")) continue;
     std::string state = " is pending after " + counted(group["calls"].number(), "call") + ", of which " +
                         group["failures"].text("0") + " failed";
+    if (group["failures"].number() > 0) {
+      state += std::format(", against {} of {} with the others", failures - group["failures"].number(),
+                           calls - group["calls"].number());
+    }
     if (group["calls"].number() == 0) state = " is pending, and no caller has reported a call to it";
     if (group["up"].number() == 0) state = " has no instance UP";
     parts.push_back(group["version"].text() + state);

@@ -109,7 +109,7 @@ function setSplit(service) {
       h('label.confirm', { key: typed.terms },
         h('input', { type: 'checkbox', checked: typed.guard, onchange: setGuard }),
         'Guard: take back a version whose calls fail more often'),
-      callout('quiet', 'Callers that know no weights can follow only a share of 0.'),
+      callout('quiet', 'Callers that ignore weights follow only a share of 0.'),
       h('div.warning', { role: 'alert' }, leavesNoCalls && hurdle('Set it all the same', 'force',
         h('p', null, h('b', null, 'No instance that is UP would get calls,'), ' so nothing was changed.'))),
     ];

@@ -66,7 +66,7 @@ class Setting(WithOrders):
         self.assertIn("no service has a split", self.muster("split").stderr)
         self.assertEqual(self.muster("split", "orders").stdout, "orders has no split.\n")
         done = self.muster("split", "orders", "2.0=5", "--guard")
-        self.assertIn("callers that know no weights can follow only a share of 0", done.stderr)
+        self.assertIn("callers that ignore weights", done.stderr)
         for shown in done.stdout, self.muster("split", "Orders").stdout:
             self.assertRegex(shown, r"\n2\.0 +5% +5% +1/1 +0 +0 +pending\n\(others\) +95% +95% +2/2 ")
             self.assertRegex(shown, r"The split of orders was set \w+ ago by 127.0.0.1, with the guard\.")
@@ -91,6 +91,7 @@ class Setting(WithOrders):
                          for typed in ("", "five", "-5", "0,5", "1e1", "nan", "5%%", "1.2.3", ".", "9" * 400)]
         for words, text in [*wrong_numbers, ("orders 2.0 5", "VERSION=PERCENT"), ("orders =5", "VERSION=PERCENT"),
                             ("2.0=5", "name the SERVICE"), ("orders 2.0=5 2.0=6", "named twice"),
+                            ("orders 2.0=5,1.0=95", "with spaces"), ("orders version=2.0", "VERSION=PERCENT"),
                             ("orders 2.0=5 others=95", "the others share"), ("orders 2.0=101", "100"),
                             ("orders 2.0=60 1.0=60", "100"), ("orders 2.0=0.001", "decimals"),
                             ("orders --guard", "needs a SERVICE and its shares"), ("--end", "needs a SERVICE"),
@@ -113,7 +114,20 @@ class Setting(WithOrders):
         self.assertIn("kept these at 0%: 2.0", self.muster("split", "orders", "1.0=0", code=1).stderr)
         self.muster("split", "orders", "2.0=10")
         self.assertEqual((self.shares(), self.status_of("o3")), ({"2.0": 10}, "UP"))
-        self.assertIn("2.0 had 10%, and is now one of the others", self.muster("split", "orders", "2.1=5").stderr)
+        self.assertIn("2.0 had 10%, and is now one of the others",
+                      self.muster("split", "orders", "2.1=5", "--force").stderr)
+
+    def test_a_mistyped_rollback_gives_the_canary_no_more_calls(self) -> None:
+        self.muster("split", "orders", "2.0=5", "--guard")
+        self.assertIn("Did you mean 2.0?", self.muster("split", "orders", "v2.0=0", code=1).stderr)
+        self.assertEqual(self.shares(), {"2.0": 5})
+        self.assertIn("its versions are 1.0, 2.0", self.muster("split", "orders", "v2=100", "2.0=0", code=1).stderr)
+
+    def test_a_version_that_a_switch_has_left_out_stays_out(self) -> None:
+        self.muster("split", "orders", "2.0=100")
+        self.muster("split", "orders", "1.0=100")
+        self.assertIn("2.0 stays at 0%", self.muster("split", "orders", "2.1=0").stderr)
+        self.assertEqual((self.status_of("o1"), self.status_of("o3")), ("UP", "OUT_OF_SERVICE"))
 
     def test_a_version_that_the_guard_took_back_stays_out(self) -> None:
         self.muster("split", "orders", "2.0=5", "--guard")
@@ -179,9 +193,15 @@ class Waiting(WithOrders):
 
     def test_it_says_what_was_missing_when_the_time_is_up(self) -> None:
         for share, lack in ("2.0=5", "no caller has reported a call"), ("2.1=5", "2.1 has no instance UP"):
-            done = self.muster("split", "orders", share, "--wait", "1s", code=1)
+            done = self.muster("split", "orders", share, "--force", "--wait", "1s", code=1)
             self.assertRegex(done.stderr, f"no verdict after 1s: .*{lack}")
         self.assertEqual(self.shares(), {"2.1": 5})
+
+    def test_it_compares_a_version_that_fails_somewhat_more_often(self) -> None:
+        self.muster("split", "orders", "2.0=5")
+        self.report_calls(failures=7)
+        self.assertIn("of which 14 failed, against 0 of 3800 with the others",
+                      self.muster("split", "orders", "--wait", "0", code=1).stderr)
 
     def test_it_goes_on_when_its_node_dies(self) -> None:
         nodes = self.enterContext(cluster.Cluster())
