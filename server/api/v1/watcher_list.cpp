@@ -14,6 +14,8 @@ namespace {
 /// Counts all watchers, and keeps the first rows. Copies no text before the end.
 class WatcherTally {
  public:
+  using RowClient = std::tuple<std::string_view, std::string_view, std::string_view>;
+
   explicit WatcherTally(std::size_t limit) : limit_(limit) {}
 
   void add(const WatchClientView& client, peer::WatchKind kind, peer::WatchVia via, ClientStreams streams) {
@@ -46,7 +48,6 @@ class WatcherTally {
   }
 
  private:
-  using RowClient = std::tuple<std::string_view, std::string_view, std::string_view>;
   using RowKey = std::tuple<RowClient, peer::WatchKind, peer::WatchVia>;
 
   std::size_t limit_;
@@ -109,10 +110,16 @@ peer::Watchers list_watchers(std::string_view service, std::size_t limit, const 
                              const RecentPolls& polls, const Registry& registry) {
   WatcherTally tally(limit);
   boost::unordered_flat_set<const WatchGroup*> counted;  // a stream may name the service and its VIP addresses
+  // Our libraries poll before their stream begins. That is one watcher, and not two.
+  std::set<WatcherTally::RowClient> streaming_libraries;
   const auto add_streams = [&](const WatchTopic& topic, peer::WatchVia via) {
     for (const WatchGroup* group : topic.groups) {
       if (!group->readable.shows(service) || !counted.insert(group).second) continue;
-      for (const auto& [client, streams] : group->streams) tally.add(client, peer::WatchKind::stream, via, streams);
+      for (const auto& [client, streams] : group->streams) {
+        tally.add(client, peer::WatchKind::stream, via, streams);
+        const auto& [identity, address, agent, own_names] = client;
+        if (agent.starts_with("muster-")) streaming_libraries.emplace(identity, address, agent);
+      }
     }
   };
   const WatchTopics::ByName& services = topics.of(WatchTopic::Kind::service);
@@ -124,6 +131,8 @@ peer::Watchers list_watchers(std::string_view service, std::size_t limit, const 
 
   const core::Monotonic now = registry.monotonic();
   polls.for_each(service, now, [&](const WatchClientView& client, const RecentPolls::Poll& poll) {
+    const auto& [identity, address, agent, own_names] = client;
+    if (streaming_libraries.contains({identity, address, agent})) return;
     tally.add(client, poll.waits ? peer::WatchKind::long_poll : peer::WatchKind::poll, peer::WatchVia::service,
               {1, poll.since_ms});
   });

@@ -254,9 +254,9 @@ void add_release_alerts(const AlertFacts& facts, std::vector<Alert>& out) {
     out.back().detail = some_names(std::exchange(texts, {}), 3);
   };
   for (const JudgedSplit& one : facts.splits) {
-    for (std::string& text : failures_of(one)) {
+    for (const std::string& text : failures_of(one)) {
       services.push_back(one.split.fact.name);
-      texts.push_back(std::move(text));
+      texts.push_back(model::name_with_slashes(one.split.fact.name) + ' ' + text);
     }
   }
   add("MusterVersionFails", "A version fails more often than the others in ");

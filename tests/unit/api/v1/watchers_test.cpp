@@ -61,6 +61,15 @@ TEST_CASE("a client that polls is listed since its first request, and for a minu
   CHECK(fixture.api.watchers_of({"orders"}).rows.at(0).since_ms == fixture.registry.wall_ms());
 }
 
+TEST_CASE("a library that has polled before its stream is one watcher") {
+  Fixture fixture;
+  const Watcher poll(fixture, "/v1/services/orders", user_agent("muster-go"));
+  Watcher stream(fixture, "/v1/watch?service=orders", user_agent("muster-go"));
+  CHECK(watcher_lines(fixture, "orders") == WatcherLines{"muster-go stream service 1"});
+  stream.hang_up();
+  CHECK(watcher_lines(fixture, "orders") == WatcherLines{"muster-go poll service 1"});
+}
+
 TEST_CASE("a long poll is listed as such") {
   Fixture fixture;
   const Watcher waiting(fixture, "/v1/services/orders?wait_ms=30000", user_agent("a"));
