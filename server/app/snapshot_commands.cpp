@@ -44,7 +44,7 @@ void print_contents(const SavedState& saved) {
   std::printf("checked instances  %zu\n", checked);
   std::printf("status overrides   %zu\n", overrides);
   std::printf("retirements        %zu\n", retirements);
-  std::printf("splits             %zu\n", splits);
+  if (splits > 0) std::printf("splits             %zu\n", splits);
   const auto newest_ms = static_cast<core::WallMs>(core::time_of(newest));
   std::printf("last registration  %s\n", newest ? v1::rfc3339(newest_ms).c_str() : "none");
 }

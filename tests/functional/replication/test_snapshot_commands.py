@@ -89,7 +89,7 @@ class DeadInstances(SnapshotTest):
 
 class Save(SnapshotTest):
     def test_the_file_has_the_last_write_and_only_its_owner_may_read_it(self):
-        self.assertIn("services 2 instances 2 checked instances 1 status overrides 1 retirements 1 splits 0 "
+        self.assertIn("services 2 instances 2 checked instances 1 status overrides 1 retirements 1 "
                       "last registration 2", self.snapshot("inspect", self.file))
         self.file.chmod(0o644)
         self.assertEqual(self.json("snapshot", "save", self.file)["bytes"], self.file.stat().st_size)
