@@ -2,6 +2,7 @@
 // Method: the test makes up the facts, and sets the time.
 #include <catch2/catch.hpp>
 
+#include "server/app/events/empty_services.hpp"
 #include "server/app/status/alerts_document.hpp"
 #include "server/app/status/missing_nodes.hpp"
 #include "server/app/status/own_faults.hpp"
