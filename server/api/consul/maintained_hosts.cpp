@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "server/api/consul/listed.hpp"
+#include "server/core/encoding/drain_ledger.hpp"
+#include "server/core/encoding/override_texts.hpp"
 
 namespace muster::api::consul {
 namespace {
@@ -65,6 +67,9 @@ void MaintainedHosts::follow(const core::Entry& entry) {
   const core::Maintenance maintenance = core::Maintenance::of(entry.record);
   if (!maintenance) return;
   Host& host = hosts_[registered_service(entry).agent];
+  host.with_both.erase(entry.key());
+  if (core::is_live(entry.record) && maintenance.of_host && maintenance.of_instance)
+    host.with_both.emplace(entry.key(), maintenance);
   if (core::is_live(entry.record))
     host.live.insert(entry.key());
   else if (maintenance.of_host && registry_.core().orphaned(entry.key()))
@@ -107,10 +112,29 @@ Corrector::Commands MaintainedHosts::review_some() {
   return corrections;
 }
 
+/// Both kinds share one drain. So a node that ends the maintenance of the host removes that of the instance too, if it
+/// has not heard of it yet. The nodes that have seen it write it again.
+void MaintainedHosts::keep_own_maintenance(const std::string& agent, Host& host,
+                                           Corrector::Commands& corrections) const {
+  std::erase_if(host.with_both, [&](const auto& item) {
+    const auto& [key, seen] = item;
+    const core::EntryPtr entry = registry_.core().instance(key).entry;
+    if (!entry || !host.live.contains(key)) return true;
+    if (core::Maintenance::of(entry->record)) return false;
+    const auto removal = core::unowned_override(entry->record);
+    const bool is_operators = removal && (removal->value || core::ends_all_drains(*removal));
+    if (!is_operators && is_ended_for_host(seen, agent, key.service) &&
+        seen.of_instance.since_ms > requested_ms(core::end_of_instance_maintenance(key)))
+      corrections.emplace_back(core::drain_for(key, {.of_instance = seen.of_instance, .by = seen.by}));
+    return true;
+  });
+}
+
 /// Returns how many instances it has read.
 std::size_t MaintainedHosts::review(const std::string& agent, Host& host, Corrector::Commands& corrections) const {
   const core::Node& node = registry_.core();
   const Agents::Keys& all = agents_.keys(Agents::By::agent, agent);
+  keep_own_maintenance(agent, host, corrections);
   std::erase_if(host.live, [&](const core::Key& key) {
     const core::EntryPtr entry = node.instance(key).entry;
     return !entry || !all.contains(key) || !core::Maintenance::of(entry->record);

@@ -23,10 +23,12 @@ class MaintainedHosts final : public core::MaintenanceRules {
   std::map<core::Key, core::Maintenance> absent_of(const std::string& agent);
 
  private:
-  /// The instances of a host that have either kind of maintenance. The core's limits bound both members.
+  /// The instances of a host that have either kind of maintenance. The core's limits bound all members.
   struct Host {
     std::set<core::Key> live;
     std::map<core::Key, core::Maintenance> absent;  ///< as of the last read_absent()
+    /// The live ones that have had both kinds when their drain was last seen.
+    std::map<core::Key, core::Maintenance> with_both;
   };
 
   core::VersionMs requested_ms(const core::Key& request) const override {
@@ -41,6 +43,7 @@ class MaintainedHosts final : public core::MaintenanceRules {
   void read_absent();
   Shared shared_on(const std::string& agent, const Host& host) const;
   Corrector::Commands review_some();
+  void keep_own_maintenance(const std::string& agent, Host& host, Corrector::Commands& corrections) const;
   std::size_t review(const std::string& agent, Host& host, Corrector::Commands& corrections) const;
 
   Registry& registry_;

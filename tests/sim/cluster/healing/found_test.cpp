@@ -49,6 +49,21 @@ TEST_CASE("what operators have set ends with a deregistration at a node that nev
   }
 }
 
+TEST_CASE("the maintenance of an instance outlasts that of its host, which ends at a node that never heard of it") {
+  const Instance instance{Api::consul, Proof::check};
+  Scene scene;
+  scene.add(0, instance);
+  scene.set(0, instance, Part::host_maintenance);
+  scene.run_for(1s);
+  scene.cut_off(2);
+  scene.set(0, instance, Part::maintenance);
+  scene.run_for(1s);
+  const bool ends_too = GENERATE(false, true);
+  scene.set(2, instance, Part::host_maintenance, unset);
+  if (ends_too) scene.set(2, instance, Part::maintenance, unset);
+  CHECK(scene.healed(instance) == (ends_too ? "UP 100" : "OUT_OF_SERVICE 100"));
+}
+
 TEST_CASE("the later weight wins although a node must write the instance anew, since a third has forgotten it") {
   const Instance instance{};
   ClusterOptions options = quick_cluster(3);
