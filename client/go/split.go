@@ -57,7 +57,8 @@ type split struct {
 	owners owners        // of the keys, among the groups
 }
 
-// splitOf returns nil unless every candidate has a share. Groups of the split before, which may be nil, keep their turns.
+// splitOf returns nil unless every candidate has a share. A group that was in the previous split keeps its place in the
+// rotation. The previous split may be nil.
 func (b *balancer) splitOf(candidates []*target, before *split) *split {
 	if len(candidates) == 0 || slices.ContainsFunc(candidates, func(one *target) bool { return !one.share.valid() }) {
 		return nil
