@@ -53,7 +53,7 @@ void read_as_registered(const Json& instance, Item& item) {
   }
 }
 
-/// A split is a matter of its own cluster, and its weights change whenever an instance comes or goes.
+/// A split applies only in its own cluster, so a copy gets the weight that the instance has without it.
 void read_without_split(const Json& instance, Item& item) {
   constexpr std::int64_t usual_weight = 100, weight_max = 10'000;
   const Json& share = member(instance, "share");
