@@ -20,7 +20,7 @@ GENERATED = "`proto/v1/reference.py` generates this page from [the OpenAPI docum
 OPERATIONS_HEAD = f"""# Operations of the native API
 
 [The native API](native-api.md) explains the conventions and the [errors](native-api.md#errors).
-[Schemas]({SCHEMAS_PAGE}) describes every field. If your node requires tokens, add
+[Schemas]({SCHEMAS_PAGE}) describes the fields. If your node requires tokens, add
 `-H "Authorization: Bearer $TOKEN"` to the examples, and use a token with the operation's [role](roles.md).
 
 {GENERATED}"""
@@ -34,8 +34,10 @@ required in a request, and always present in a response. A nested field in bold 
 GENERAL_ERRORS = {"400", "401", "403", "405", "408", "412", "413", "415", "417", "429", "431", "500", "503"}
 # Many operations return an instance. Only these show it in their example.
 SHOW_THE_INSTANCE = {"PUT /v1/services/{service}/instances/{id}", "PUT /v1/services/{service}/instances/{id}/drain"}
-# A schema that repeats many fields of another one only names those.
-RESEMBLES = {"InstanceRow": "Instance"}
+# The responses from which the console and the CLI make their overviews. Few programs read them, so the page of the
+# schemas only names them.
+OVERVIEWS = ("Alerts", "CallEnd", "Calls", "Diff", "HostPage", "InstancePage", "InstanceRow", "OverrideList",
+             "SelfPreservation", "Summary", "WatcherList")
 
 
 def resolved(item: Json) -> Json:
@@ -67,7 +69,7 @@ def alternatives(schema: Json) -> list[Json]:
 def type_of(schema: Json) -> str:
     if "$ref" in schema:
         name = schema["$ref"].rpartition("/")[2]
-        return f"[{name}]({SCHEMAS_PAGE}#{name.lower()})"
+        return f"[{name}]({SCHEMAS_PAGE}#{'overviews' if name in OVERVIEWS else name.lower()})"
     if "enum" in schema or "const" in schema:
         values = schema.get("enum", [schema.get("const")])
         return ", ".join(f"`{value if isinstance(value, str) else json.dumps(value)}`" for value in values)
@@ -206,16 +208,15 @@ def operations_page() -> Iterator[str]:
 def schemas_page() -> Iterator[str]:
     yield SCHEMAS_HEAD
     for name, schema in sorted(DOCUMENT["components"]["schemas"].items()):
+        if name in OVERVIEWS:
+            continue
         yield f"## {name}"
         yield f"{schema.get('description', '')} Type: {type_of(schema)}.".strip()
-        rows = list(fields(schema))
-        if other := RESEMBLES.get(name):
-            known = list(fields(DOCUMENT["components"]["schemas"][other]))
-            names = ", ".join(row[0] for row in rows if row in known)
-            yield f"These fields have the same meaning as in [{other}](#{other.lower()}): {names}."
-            rows = [row for row in rows if row not in known]
-        if rows:
+        if rows := list(fields(schema)):
             yield table(["field", "type", "meaning"], rows)
+    yield "## Overviews"
+    yield ("The console and the CLI make their overviews from these schemas, whose fields are in "
+           f"[the OpenAPI document](../../proto/v1/openapi.json): {', '.join(OVERVIEWS)}.")
 
 
 def pages() -> dict[Path, str]:
