@@ -106,7 +106,7 @@ fuzzers = build("fuzzers", "fuzz", (*DAEMON, "tests/fuzz/", "tests/support/"), c
 
 # ------------------------------------------------------------------------------------------------------ every commit
 
-# docs/development/testing.md gives the limit on their time.
+# tests/README.md gives the limit on their time.
 EVERY_COMMIT = [
     quickstart,
     suite("quick", "", test_programs, reads=EVERYTHING, lock=MANY_SUITES),
