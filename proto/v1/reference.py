@@ -38,6 +38,8 @@ SHOW_THE_INSTANCE = {"PUT /v1/services/{service}/instances/{id}", "PUT /v1/servi
 # schemas only names them.
 OVERVIEWS = ("Alerts", "CallEnd", "Calls", "Diff", "HostPage", "InstancePage", "InstanceRow", "OverrideList",
              "SelfPreservation", "Summary", "WatcherList")
+# The types of fields that only responses fill.
+IGNORED_TYPES = {f"[{name}]({SCHEMAS_PAGE}#{name.lower()})" for name in ("Shown", "ShownObjects")}
 
 
 def resolved(item: Json) -> Json:
@@ -212,8 +214,13 @@ def schemas_page() -> Iterator[str]:
             continue
         yield f"## {name}"
         yield f"{schema.get('description', '')} Type: {type_of(schema)}.".strip()
-        if rows := list(fields(schema)):
-            yield table(["field", "type", "meaning"], rows)
+        rows = list(fields(schema))
+        ignored = [row for row in rows if row[1] in IGNORED_TYPES and not row[2]]
+        if rows:
+            yield table(["field", "type", "meaning"], [row for row in rows if row not in ignored])
+        if ignored:
+            names = ", ".join(row[0] for row in ignored)
+            yield f"A request may also have these fields, which [the node ignores](#shown): {names}."
     yield "## Overviews"
     yield ("The console and the CLI make their overviews from these schemas, whose fields are in "
            f"[the OpenAPI document](../../proto/v1/openapi.json): {', '.join(OVERVIEWS)}.")
