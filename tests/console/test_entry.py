@@ -110,7 +110,7 @@ class Tokens(unittest.TestCase):
 
 class BehindNginx(unittest.TestCase):
     def test_the_manuals_configuration_serves_it_under_a_prefix(self):
-        manual = (ROOT / "docs/guides/proxy.md").read_text(encoding="utf-8")
+        manual = (ROOT / "docs/reference/ports.md").read_text(encoding="utf-8")
         location = re.search(r"^    location /muster/ \{.*?^    \}", manual, re.MULTILINE | re.DOTALL).group()
         node = Node(free_port())
         proxy = Nginx(self.enterContext(tempfile.TemporaryDirectory()), [node], location)

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from releases import GO_ENVIRONMENT, HERE, run
 
-PYTHON_PAGES = ("python", "overview", "caching", "load-balancing")
+PYTHON_PAGES = ("clients/python", "clients/overview", "clients/load-balancing", "reference/client-libraries")
 
 
 def python(client):
@@ -17,7 +17,7 @@ def python(client):
 
 def documented_python(client):
     """What the package exports, and those members of its exported classes that the manual names in code."""
-    pages = [client.parent / "docs" / "clients" / f"{name}.md" for name in PYTHON_PAGES] + [client / "CONTRACT.md"]
+    pages = [client.parent / "docs" / f"{name}.md" for name in PYTHON_PAGES] + [client / "CONTRACT.md"]
     code = re.findall(r"```python.*?```|`[^`\n]+`", "".join(page.read_text(encoding="utf-8") for page in pages),
                       re.DOTALL)
     documented = set(re.findall(r"\w+", " ".join(code)))

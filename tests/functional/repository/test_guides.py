@@ -31,13 +31,15 @@ LOOKS = re.compile(r"muster (nodes|instances|why|whoami)\b|^dig ")
 TOKEN_ID = r"\b[0-9a-f]{12}\b"
 INDENTED = r"(?:^ {4}.*\n)+"
 SECONDS = 90
+RECIPES = Path(__file__).resolve().with_name("recipes.md")
 DNS, TAGS = "finding-by-dns#Turn it on", "finding-by-dns#Reach one instance by a tag"
 
 
 def page(name: str) -> str:
-    """The text of a guide. With a name such as `backups#Restore`, it is only that section."""
+    """The text of a guide. With a name such as `backups#Restore`, it is only that section. The name `recipes` stands
+    for the tests' own commands."""
     name, _, heading = name.partition("#")
-    text = (ROOT / "docs" / "guides" / f"{name}.md").read_text(encoding="utf-8")
+    text = (RECIPES if name == "recipes" else ROOT / "docs" / "guides" / f"{name}.md").read_text(encoding="utf-8")
     if heading:
         text = text.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
     text = text.replace("10.0.0.", "127.10.0.").replace("0a000005.addr", "7f0a0005.addr")
@@ -210,8 +212,9 @@ class Guides(unittest.TestCase):
     def deploy_and_maintain(self) -> None:
         self.shell("cp /etc/muster/node.pem .")
         self.environment["TOKEN"] = self.shell("cat ~/shop-ci.token").strip()
-        for heading in "Replace one instance after the other", "Send one instance fewer calls":
-            self.follow(f"deploying-services#{heading}", token="shop-ci")
+        for name in ("deploying-services#Replace one instance after the other", "recipes#Drain with curl",
+                     "recipes#Lower a weight"):
+            self.follow(name, token="shop-ci")
         self.follow("host-maintenance", token="alice")
 
     def change_a_setting(self) -> None:
@@ -233,7 +236,7 @@ class Guides(unittest.TestCase):
         counts = "".join(blocks("backups#Save", "text")[0].splitlines(keepends=True)[1:])
         printed = self.shell(save)
         self.assertTrue(matches(f"…\n… is a valid snapshot.\n{counts}", printed), printed)
-        commands, shown = zip(*steps("backups#Try a backup"), strict=True)
+        commands, shown = zip(*steps("recipes#Try a backup"), strict=True)
         self.check("\n".join(("trap 'kill $(jobs -p) 2>&- || true' EXIT", "BACKUP=$(ls backup/*)", *commands)),
                    "".join(shown))
 

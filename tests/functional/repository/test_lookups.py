@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Goal: the manual's examples of what a caller gets print what they show.
+"""Goal: the examples of what a caller gets, in the manual and in recipes.md, print what they show.
 Method: one node gets the instances that the prose describes, and the examples run with its ports. The copy from another
 region is registered with the metadata of a stale one. tests/interop/sync tests that muster-sync marks it so."""
 import os
@@ -17,13 +17,18 @@ from repository.test_tutorial import ROOT, matches, steps
 # isort: split
 from dig import dns_port
 
+RECIPES = "tests/functional/repository/recipes.md"
+
 
 class Lookups(musterd.DaemonTest):
     config = '[dns]\nlisten = "127.0.0.1:0"\n'
 
     def page(self, name):
         ports = {"8761": self.daemon.port, "8600": dns_port(self.daemon)}
-        return re.sub("|".join(ports), lambda port: str(ports[port[0]]), (ROOT / "docs" / name).read_text("utf-8"))
+        return re.sub("|".join(ports), lambda port: str(ports[port[0]]), (ROOT / name).read_text("utf-8"))
+
+    def recipe(self, heading):
+        return steps(self.page(RECIPES).partition(f"\n## {heading}\n")[2].partition("\n## ")[0])
 
     def printed_by(self, *command):
         environment = {"PATH": f"{Path(musterd.binary()).resolve().parent}:{os.environ['PATH']}",
@@ -39,17 +44,17 @@ class Lookups(musterd.DaemonTest):
     def test_the_native_api_lists_an_instance_that_is_down(self):
         register(self.daemon, "orders", "o1")
         register(self.daemon, "orders", "o2", status="DOWN")
-        self.follow(*steps(self.page("explanations/concepts.md")))
+        self.follow(*self.recipe("List an instance that is down"))
 
     def test_a_key_leads_to_one_instance(self):
         for number in (1, 2, 3):
             register(self.daemon, "carts", f"c{number}", port=9000 + number)
         (program, shown), = re.findall(r"^```python\n(.*?)^```\n\n```text\n(.*?)^```$",
-                                       self.page("clients/load-balancing.md"), re.MULTILINE | re.DOTALL)
+                                       self.page("docs/clients/load-balancing.md"), re.MULTILINE | re.DOTALL)
         self.assertEqual(self.printed_by(sys.executable, "-B", "-c", program), shown)
 
     def test_a_stale_copy_gets_calls_only_when_nothing_else_is_left(self):
-        *before, after = steps(self.page("guides/several-sites.md"))
+        *before, after = self.recipe("Look up a stale copy")
         register(self.daemon, "shared-orders", "o1", address="10.0.0.7", port=8080)
         register(self.daemon, "shared-orders", "muster-sync.west.10.1.0.7:8080", address="10.1.0.7", port=8080,
                  metadata={"muster-origin": "west", "muster-stale": "true", "muster-reserve": "last"})

@@ -36,7 +36,7 @@ def blocks(page):
 
 def programs():
     """The examples as {language: text}. The one that uses muster's own client has the key `client`."""
-    found = blocks(PLAIN_HTTP) + blocks("client/PLAIN-HTTP.md")
+    found = blocks("client/PLAIN-HTTP.md")
     return {"client" if text.startswith("import muster\n") else language: text for language, text in found}
 
 
@@ -169,7 +169,7 @@ class CurlLines(ExampleTest):
 
     def test_the_events_show_the_drain_of_a_deployment(self):
         self.follow_guide("docs/guides/deploying-services.md")
-        instance, events = map(json.loads, self.run_lines("docs/troubleshooting.md", 2))
+        instance, events = map(json.loads, self.run_lines("tests/functional/repository/recipes.md", 2))
         self.assertEqual(instance["status"], "UP")
         self.assertEqual([event["cause"] for event in events["events"][-2:]], ["drained", "undrained"])
 

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 """Goal: the guides' canary, rollback, blue-green switch and restore print what they show, and the pipeline works.
-Method: takes the commands from the pages, and runs them against one node. The test does what the prose asks for: it
-starts and stops versions, and sends the reports of their callers. Counts of calls are not compared."""
+Method: takes the commands from the pages and from recipes.md, and runs them against one node. The test does what the
+prose asks for: it starts and stops versions, and sends the reports of their callers. Counts of calls are not
+compared."""
 import os
 import re
 import subprocess
@@ -16,8 +17,8 @@ from muster_command import CommandTest, binary, path, register, url
 from repository.test_guides import PORTS, blocks, steps
 from repository.test_tutorial import matches
 
-CANARY, ROLLBACK, SWITCH = (f"deploying-services#{heading}" for heading in
-                            ("Send a canary a share of the calls", "Roll back", "Switch between blue and green"))
+CANARY = "deploying-services#Send a canary a share of the calls"
+ROLLBACK, SWITCH = "recipes#Roll back", "recipes#Switch between blue and green"
 SPLIT = "/v1/services/orders/split"
 BAD_VERSION = "2.1"
 VERDICT_SECONDS = 90
@@ -75,7 +76,7 @@ class ReleaseGuides(CommandTest):
         self.assertTrue(matches(*pair), f"$ {command}\n{printed}\nThe guide shows:\n{shown}")
 
     def test_a_canary_a_rollback_and_a_switch(self) -> None:
-        share, wait, promote, end = steps(CANARY)
+        share, wait, promote, end = steps(CANARY) + steps("recipes#Promote a canary")
         self.check(share)
         self.check(wait, canary="2.0")
         self.check(promote)
@@ -111,7 +112,7 @@ class ReleaseGuides(CommandTest):
         register(self.node, "orders", "o1", address="127.10.0.7", port=int(PORTS["8080"]))
         for service, name in ("db", "d1"), ("orders", "o1"):
             self.muster("cancel", service, name, "--force")
-        listing, restore = steps("using-the-cli#Undo a deregistration")
+        listing, restore = steps("recipes#Undo a deregistration")
         self.check(listing)
         self.check(restore)
 

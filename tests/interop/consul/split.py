@@ -28,6 +28,15 @@ def blocks(language, page="migrating-from-consul.md"):
     return re.findall(rf"```{language}\n(.*?)```", (GUIDES / page).read_text(encoding="utf-8"), re.DOTALL)
 
 
+def proxy_recipe():
+    """The plain load balancer with TLS, and with the guide's lines for keys."""
+    (plain,), (keys,) = blocks("haproxy", "proxy.md"), blocks("haproxy")
+    rule, backend = keys.split("\n", 1)
+    plain = plain.replace("bind :8500", "bind :8500 ssl crt proxy.pem")
+    plain = plain.replace("  server a ", "  default-server ssl ca-file ca.pem\n  server a ")
+    return plain.replace("  use_backend", f"{rule}\n  use_backend", 1) + backend
+
+
 def run(words, **options):
     """Returns the output of a command that succeeds."""
     done = subprocess.run(words, check=False, text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=300,
@@ -89,8 +98,8 @@ class SplitTest(unittest.TestCase):
         (cls.folder / "ca.pem").write_bytes(Path(cls.credentials.authority.file).read_bytes())
         ports = {"10.0.0.1:8500": consul_port(cls.node), "10.0.1.1:8501": cls.consul.port,
                  "10.0.1.2:8501": cls.leaderless.port}
-        (recipe,) = blocks("haproxy")
-        recipe = re.sub(r"10\.0\.[\d.:]+", lambda at: f"127.0.0.1:{ports.get(at[0]) or servers.free_port()}", recipe)
+        recipe = re.sub(r"10\.0\.[\d.:]+", lambda at: f"127.0.0.1:{ports.get(at[0]) or servers.free_port()}",
+                        proxy_recipe())
         (cls.folder / "haproxy.cfg").write_text(recipe, encoding="utf-8")
         proxy = cls.enterClassContext(Program(cls.folder, "haproxy", [
             "env", "-C", cls.folder, f"MUSTER_TOKEN={check_token}", "/usr/sbin/haproxy", "-db", "-f", "haproxy.cfg"]))

@@ -1,6 +1,5 @@
 """Goal: both ways in "Terraform and OpenTofu" create, change, restore and destroy an instance, which outlasts a restart
-of the node. Method: OpenTofu runs them against a node with TLS and tokens. The recipe with `muster apply` is the
-guide's own text."""
+of the node. Method: OpenTofu runs them against a node with TLS and tokens."""
 import os
 import shutil
 import tempfile
@@ -8,7 +7,7 @@ import unittest
 from pathlib import Path
 
 from programs import PROGRAMS, servers
-from split import blocks, run
+from split import run
 
 # isort: split
 from consul_calls import Consul
@@ -16,7 +15,36 @@ from credentials import Credentials
 from musterd import Daemon
 
 NODE = '[consul]\nlisten = "127.0.0.1:{port}"\n[checks]\nallow = ["10.0.0.0/16"]\n'
-(WITH_APPLY,) = blocks("hcl")
+WITH_APPLY = """\
+locals {
+  instances = jsonencode([
+    {
+      service  = "db"
+      id       = "d1"
+      address  = "10.0.0.5"
+      port     = 5432
+      metadata = { consul-tags = "primary" }
+      check    = { kind = "tcp" }
+    },
+  ])
+}
+
+resource "terraform_data" "owner" {
+  triggers_replace = "terraform-databases"
+  provisioner "local-exec" {
+    when    = destroy
+    command = "echo '[]' | muster apply - --owner ${self.triggers_replace} --prune --force"
+  }
+}
+
+resource "terraform_data" "instances" {
+  triggers_replace = [terraform_data.owner.id, local.instances]
+  provisioner "local-exec" {
+    command     = "printenv INSTANCES | muster apply - --owner ${terraform_data.owner.triggers_replace} --prune --force"
+    environment = { INSTANCES = local.instances }
+  }
+}
+"""
 WITH_PROVIDER = """\
 terraform {
   required_providers {

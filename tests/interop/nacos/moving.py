@@ -19,6 +19,20 @@ DOCS = HERE.parents[2] / "docs"
 GUIDE = (DOCS / "guides" / "migrating-from-nacos.md").read_text(encoding="utf-8")
 NACOS_PASSWORD = "password-of-nacos"
 TRUST_FILE = "nacos.remote.client.rpc.tls.trustCollectionChainPath"
+TLS_OF_NACOS = """\
+nacos.remote.server.rpc.tls.enableTls=true
+nacos.remote.server.rpc.tls.compatibility=true
+nacos.remote.server.rpc.tls.certChainFile=file:/etc/nacos/nacos.pem
+nacos.remote.server.rpc.tls.certPrivateKey=file:/etc/nacos/nacos.key
+"""
+PLAIN_JAVA = """\
+serverAddr=https://node1:8848,https://node2:8848,https://node3:8848
+username=app
+password=TOKEN
+nacos.remote.client.rpc.tls.enable=true
+nacos.remote.client.rpc.tls.trustAll=false
+nacos.remote.client.rpc.tls.trustCollectionChainPath=file:/etc/muster/ca.pem
+"""
 # On a busy machine, a new JVM needs more than the default 3 s to connect and to log in.
 PATIENCE = " ".join(f"-D{name}=30000" for name in (
     "nacos.remote.client.grpc.timeout", "nacos.remote.client.grpc.server.check.timeout", "NACOS.READ.TIMEOUT",
@@ -56,8 +70,7 @@ class Moving(FrameworkTest):
         # through, so another CA signs it.
         cls.nacos_authority = Authority(cls.folder / "nacos-ca")
         certificate, key = cls.nacos_authority.issue("nacos")
-        tls = blocks("Dubbo with TLS", "properties")[0]
-        tls = tls.replace("/etc/nacos/nacos.pem", certificate).replace("/etc/nacos/nacos.key", key)
+        tls = TLS_OF_NACOS.replace("/etc/nacos/nacos.pem", certificate).replace("/etc/nacos/nacos.key", key)
         cls.nacos = cls.enterClassContext(Nacos(cls.folder / "nacos", password=NACOS_PASSWORD,
                                                 settings=as_settings(tls), jvm=[*JAVA[1:], "-Xmx512m"]))
 
@@ -80,11 +93,13 @@ class Moving(FrameworkTest):
             nacos_node(port, peers=peers, credentials=self.credentials, config=config) for port in ports)).nodes
 
     def settings(self, heading):
-        """The section's blocks of properties, with the addresses and the CA of this test."""
+        return [self.local_settings(block) for block in blocks(heading, "properties")]
+
+    def local_settings(self, block):
+        """A block of properties, with the addresses and the CA of this test."""
         ours = {"nacos:8848": addresses(self.nacos), "/etc/muster/ca.pem": self.credentials.authority.file,
                 **{f"node{number}:8848": addresses(node) for number, node in enumerate(self.nodes, 1)}}
-        return [as_settings(re.sub("|".join(ours), lambda found: ours[found[0]], block))
-                for block in blocks(heading, "properties")]
+        return as_settings(re.sub("|".join(ours), lambda found: ours[found[0]], block))
 
     def move(self, launch, steps, check):
         """`check` gets the programs of a step, while those of the step before still run."""
@@ -168,11 +183,11 @@ class Moving(FrameworkTest):
         authorities = self.folder / "both.pem"
         authorities.write_bytes(b"".join(Path(one.file).read_bytes()
                                          for one in (self.credentials.authority, self.nacos_authority)))
-        self.move_dubbo({**self.settings("Dubbo with TLS")[1], TRUST_FILE: f"file:{authorities}"})
+        self.move_dubbo({**self.settings("Dubbo with TLS")[0], TRUST_FILE: f"file:{authorities}"})
 
     def test_plain_java_has_tls_for_one_client_and_checks_the_certificate(self):
         self.start_nodes()
-        [settings] = self.settings("Other clients")
+        settings = self.local_settings(PLAIN_JAVA)
         settings["password"] = self.token
 
         def launch(own):

@@ -1,9 +1,10 @@
 """Goal: the examples of docs/guides/testing-your-application.md work when they are copied.
-Method: takes the commands and files from the page, and runs them with bash, pytest and JUnit. The environment has a
-wrong MUSTER_CONFIG, which must not reach the nodes of the fixtures. The node of the compose file runs as a process,
-with the image's scripts. JAVA_LIBRARIES is the folder with the libraries of pom.xml."""
+Method: takes the commands and files from the page, and runs them with bash and JUnit; pytest runs pytest_project/. The
+environment has a wrong MUSTER_CONFIG, which must not reach the nodes of the fixtures. The node of the compose file runs
+as a process, with the image's scripts. JAVA_LIBRARIES is the folder with the libraries of pom.xml."""
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -63,10 +64,9 @@ class Guide(unittest.TestCase):
             node.wait_for_log(re.sub(r"\d+", r"[1-9]\\d+", logged))
 
     def test_pytest(self):
-        for name, text in zip(("conftest.py", "test_orders.py"), blocks("python"), strict=True):
-            (self.folder / name).write_text(text, encoding="utf-8")
+        shutil.copytree(Path(__file__).with_name("pytest_project"), self.folder, dirs_exist_ok=True)
         self.environment["MUSTER_CONFIG"] = "missing.toml"
-        self.follow("pytest")
+        self.assertRegex(self.run_here("pytest", "-q", "orders.py"), r"(?m)^1 passed in ")
 
     def test_junit_and_spring(self):
         sources = dict(zip(("MusterNode.java", "ShopTest.java", "Shop.java"), (*blocks("java"), APPLICATION),

@@ -17,12 +17,43 @@ from musterd import binary
 from pods import A, B, PodsTest, start_cluster
 
 GUIDE = (harness.ROOT / "docs/guides/importing-pods.md").read_text(encoding="utf-8")
+REFERENCE = (harness.ROOT / "docs/reference/muster-sync.md").read_text(encoding="utf-8")
+# The guide describes these steps without their commands.
+ANOTHER_TOKEN = r"""
+musterd token new pods --role read --role 'register:*.shop' --file muster-secrets/tokens > sync.token
+kubectl -n registry patch secret muster-credentials -p "{\"data\": {
+    \"tokens\": \"$(openssl base64 -A < muster-secrets/tokens)\",
+    \"sync.token\": \"$(openssl base64 -A < sync.token)\"}}"
+"""
+CANARY = """
+kubectl -n shop annotate service web-canary muster/tags=canary,v2 muster/weight=10 muster/meta.version=2
+kubectl -n shop label service web-canary muster/name=web.shop muster/import=true
+"""
+LOAD_BALANCER = "kubectl -n shop label service web muster/address=load-balancer"
+SKIPPED = "it has no port htpp, which the label muster/port names; the ports to choose from are 8080 (http)"
+ACCOUNT = """
+kubectl -n shop create serviceaccount muster-sync
+kubectl -n shop create role muster-sync --verb list,watch --resource endpointslices,services
+kubectl -n shop create role muster-sync-token --verb create --resource serviceaccounts/token --resource-name muster-sync
+kubectl -n shop create rolebinding muster-sync --role muster-sync --serviceaccount shop:muster-sync
+kubectl -n shop create rolebinding muster-sync-token --role muster-sync-token --serviceaccount shop:muster-sync
+(umask 077; kubectl -n shop create token muster-sync --duration 24h > kubernetes.token)
+kubectl config view --minify --flatten -o 'jsonpath={..certificate-authority-data}' | base64 -d > ca.crt
+"""
+KUBECONFIG = f"""
+kubectl --kubeconfig renewal config set-cluster shop --server https://127.0.0.1:{PORT} --certificate-authority ca.crt
+kubectl --kubeconfig renewal config set users.shop.tokenFile kubernetes.token
+kubectl --kubeconfig renewal config set-context shop --cluster shop --user shop --namespace shop
+"""
+RENEWAL = """
+umask 077
+kubectl --kubeconfig renewal --context shop create token muster-sync --duration 24h > new && mv new kubernetes.token
+"""
 setUpModule = start_cluster
 
 
 def blocks(heading):
     section = GUIDE.partition(f"\n## {heading}\n")[2].partition("\n## ")[0]
-    section = section.replace("10.0.0.1:6443", f"127.0.0.1:{PORT}")
     return [textwrap.dedent(block) for block in re.findall(r"(?:^    .*\n)+", section, re.MULTILINE)]
 
 
@@ -54,8 +85,9 @@ class Guide(PodsTest):
                    "muster-secrets/tls.crt")
         self.shell("helm install muster deploy/helm -n registry --set credentialsSecret=muster-credentials "
                    "--set tls.secret=muster-tls")
-        for heading in ("Run muster-sync", "Give muster-sync another token", "Let machines reach the nodes"):
-            self.shell(*blocks(heading))
+        self.shell(*blocks("Run muster-sync"))
+        self.shell(ANOTHER_TOKEN)
+        self.shell(*blocks("Let machines reach the nodes"))
         self.assertEqual(self.get("-n registry service muster-external")["spec"]["loadBalancerSourceRanges"],
                          ["10.0.0.0/8"])
         pod = self.get("-n registry deployment muster-sync")["spec"]["template"]["spec"]
@@ -67,11 +99,10 @@ class Guide(PodsTest):
         self.shell(*blocks("Choose the Services"))
         self.shows(lambda one: (one["address"], one["port"], one["status"], one["zone"]),
                    (A, 8080, UP, "zone-a"), (B, 8080, UP, "zone-a"), service="web.shop")
-        self.shell(*blocks("Add tags, metadata, a weight and a zone"))
+        self.shell(CANARY)
         self.shows(lambda one: (one["address"], one["metadata"].get("weight"), one["metadata"].get("version")),
                    (A, None, None), (B, "10", "2"), service="web.shop")
-        name = re.search(r"its DNS name is `(.*?)`", GUIDE)[1]
-        dig = f"dig +short @127.0.0.1 -p {self.ports['dns']} {name}"
+        dig = f"dig +short @127.0.0.1 -p {self.ports['dns']} canary.web.shop.service.consul"
         self.wait(lambda: self.assertEqual(self.shell(dig), f"{B}\n"))
         self.shell("kubectl -n shop annotate service web muster/zone=east")
         self.shows(lambda one: one["zone"], "east", "zone-a", service="web.shop")
@@ -79,17 +110,18 @@ class Guide(PodsTest):
 
         self.api.request("PATCH", f"{self.core}/services/web/status",
                          {"status": {"loadBalancer": {"ingress": [{"ip": "203.0.113.1"}]}}})
-        self.shell(*blocks("Import a load balancer"))
+        self.shell(LOAD_BALANCER)
         self.expect(self.muster, "web.shop", "203.0.113.1:8080")
         self.shell("kubectl -n shop label service web muster/address- muster/port=htpp")
-        self.expect_output(sync, blocks("Notice what is not imported")[0].partition(": ")[2])
+        self.expect_output(sync, SKIPPED + "\n")
         self.shell("kubectl -n shop label service web muster/port-")
 
     def without_the_chart(self):
-        account, command, kubeconfig, renewal = blocks("Without the chart")
-        self.shell(account + kubeconfig)
+        command, = re.findall(r"^    (muster-sync import kubernetes:.*)", REFERENCE, re.MULTILINE)
+        command = command.replace("10.0.0.1:6443", f"127.0.0.1:{PORT}")
+        self.shell(ACCOUNT + KUBECONFIG)
         first = (self.folder / "kubernetes.token").read_text(encoding="ascii")
-        self.shell(renewal)
+        self.shell(RENEWAL)
         self.assertNotEqual((self.folder / "kubernetes.token").read_text(encoding="ascii"), first)
         words = [str(self.folder / word) if word in ("ca.crt", "kubernetes.token") else word
                  for word in shlex.split(command)[1:]]

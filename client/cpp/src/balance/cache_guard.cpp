@@ -25,7 +25,7 @@ Time or_now(Time time) noexcept {
 
 }  // namespace
 
-// No instance uses a list that lacks a change for longer than `trust + node_delay`. docs/clients/caching.md says why
+// No instance uses a list that lacks a change for longer than `trust + node_delay`. client/cpp/README.md says why
 // the handover takes twice as long.
 CacheGuard::CacheGuard(std::string id, std::chrono::milliseconds poll)
     : handover_(2 * (trust(poll) + node_delay)),
