@@ -19,6 +19,7 @@
 #include "proto/model/url_parts.hpp"
 #include "server/api/common/doubt.hpp"
 #include "server/api/http/problem.hpp"
+#include "server/app/memory/cgroup.hpp"
 #include "server/app/process/clock.hpp"
 #include "server/app/process/listeners.hpp"
 #include "server/app/process/process.hpp"
@@ -155,6 +156,8 @@ ExitCode Server::run() {
 }
 
 void Server::start_listening() {
+  const std::size_t workers = worker_threads(Cgroup::whole_cores());
+  net_.start_workers(workers);
   try {
     net_.listen(inputs_.listen.address, inputs_.listen.port);
   } catch (const boost::system::system_error& error) {
@@ -167,7 +170,8 @@ void Server::start_listening() {
       is_every_address(inputs_.listen.address) ? "127.0.0.1" : model::host_in_url(inputs_.listen.address);
   show_own_url((credentials_.state().tls.value ? "https://" : "http://") + here + ":" + std::to_string(net_.port()));
   const std::chrono::duration<double, std::milli> took = Clock::monotonic() - started_;
-  log_->info("listening address={} port={} start_ms={:.1f}", inputs_.listen.address, net_.port(), took.count());
+  log_->info("listening address={} port={} start_ms={:.1f} workers={}", inputs_.listen.address, net_.port(),
+             took.count(), workers);
   const bool is_trial =
       scheme() == "http" && !credentials_.state().tokens.value && configuration_.settings.cluster.peers.empty();
   if (is_trial)

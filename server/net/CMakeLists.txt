@@ -18,6 +18,7 @@ add_library(muster_net STATIC
   io/poller.cpp
   io/precedence.cpp
   io/upgrade.cpp
+  io/workers.cpp
   overload/accept_limit.cpp
   overload/departures.cpp
   overload/fair_share.cpp

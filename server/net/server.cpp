@@ -245,6 +245,7 @@ void Server::Impl::close() {
   for (Poller* one : pollers()) one->stop();
   tick_.cancel();
   drain_deadline_.cancel();
+  workers.stop();
 }
 
 Server::Server(boost::asio::io_context& loop, api::Handler& handler, api::Refuse refuse, Limits limits,
@@ -279,6 +280,10 @@ void Server::on_behind(std::function<void(bool behind)> changed) {
 
 void Server::set_health_paths(std::vector<std::string> paths) {
   impl_->health_paths = std::move(paths);
+}
+
+void Server::start_workers(std::size_t threads) {
+  impl_->workers.start(threads);
 }
 
 void Server::listen(const std::string& address, std::uint16_t port) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -46,6 +47,9 @@ class Server {
   void on_behind(std::function<void(bool behind)> changed);
   /// Callers that request one of these paths become ReservedCallers.
   void set_health_paths(std::vector<std::string> paths);
+
+  /// Starts threads that take TLS handshakes and the writing of large bodies off the loop. Call it at most once.
+  void start_workers(std::size_t threads);
 
   /// Binds and starts accepting. `address` is an IP address; port 0 picks one. Throws boost::system::system_error.
   void listen(const std::string& address, std::uint16_t port);

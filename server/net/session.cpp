@@ -108,6 +108,10 @@ void Session::on_ready(Poller::Ready ready) {
   if (delayed_ && phase_ == Phase::idle && !readable_ && !reader_.started()) delayed_ = false;
   readable_ |= ready.input;
   if (ready.ended) note_end();
+  if (is_lent()) {
+    loan_ = Loan::missed_event;
+    return;
+  }
   if (!preferred_ && wants_input()) look_for_end();
   if (phase_ == Phase::handshake) shake_hands();
   if (phase_ == Phase::probing && ready.broken) return probe_sender();
@@ -357,6 +361,7 @@ void Session::give_up_request() {
 
 void Session::check_deadline() {
   if (server_->clock.wall_time() >= certificate_expiry_) return close();
+  if (is_lent()) return;
   if (grpc_) return check_grpc();
   if (phase_ == Phase::probing) return probe_sender();
   const bool was_just_used = server_->clock.now() - last_active_ < 2 * server_->clock.period();
@@ -432,10 +437,13 @@ std::unique_ptr<ByteStream> Session::leave() {
   enter(Phase::closed);
   if (grpc_) end_grpc();
   leave_throttle();
-  writer_.clear();
   count_unsent(nullptr);
   poller_->remove(stream_->descriptor(), *this);
-  std::unique_ptr<ByteStream> stream = std::move(stream_);
+  std::unique_ptr<ByteStream> stream;
+  if (!is_lent()) {
+    writer_.clear();
+    stream = std::move(stream_);
+  }
   if (!response_due_) reader_.drop();
   reader_.stop_counting();  // the session may outlive the server if the handler has yet to respond
   std::exchange(server_, nullptr)->session_closed(*this);
@@ -444,6 +452,15 @@ std::unique_ptr<ByteStream> Session::leave() {
     request->on_client_gone();
   }
   return stream;
+}
+
+/// Resets a connection that was closed during the loan, since its handshake or response is probably incomplete.
+Session::Loan Session::end_loan() {
+  if (!is_open()) {
+    std::exchange(stream_, nullptr)->reset_on_close();
+    writer_.clear();
+  }
+  return std::exchange(loan_, Loan::none);
 }
 
 }  // namespace muster::net

@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <boost/asio/io_context.hpp>
@@ -23,6 +24,7 @@
 #include "server/net/io/limits.hpp"
 #include "server/net/io/poller.hpp"
 #include "server/net/io/upgrade.hpp"
+#include "server/net/io/workers.hpp"
 #include "server/net/overload/departures.hpp"
 #include "server/net/overload/fair_share.hpp"
 #include "server/net/overload/handshake_turns.hpp"
@@ -32,6 +34,7 @@
 #include "server/net/pauses/pauses.hpp"
 #include "server/net/pauses/sender_probe.hpp"
 #include "server/net/tls/tls_context.hpp"
+#include "server/net/tls/tls_stream.hpp"
 
 namespace muster::net {
 
@@ -73,6 +76,7 @@ struct ServerContext {
   /// Two queues, so that short responses do not wait behind long ones.
   std::shared_ptr<Throttle> short_throttle, long_throttle;
   std::shared_ptr<HandshakeTurns> handshakes = std::make_shared<HandshakeTurns>(loop, precedence);
+  Workers workers{loop};
   TlsContextPtr tls;  ///< for new connections; null without TLS
   Stats stats;
   UnsentBodies unsent;
@@ -108,7 +112,8 @@ struct ServerContext {
 ///
 /// References are counted. The server's list has one while the connection is open. A handler has one until it responds,
 /// or until it is told that the client has gone. So if the connection breaks while a handler has the request, the
-/// session lives until the handler responds, and drops the response.
+/// session lives until the handler responds, and drops the response. A worker has one while it takes a step: see
+/// lend().
 class Session final : public api::Responder,
                       public api::ResponseStream,
                       public Poller::Watched,
@@ -192,7 +197,7 @@ class Session final : public api::Responder,
     header,     ///< from the first byte of a request
     body,
     probing,    ///< a write waits for the verdict of the SenderProbe
-    handling,   ///< until the handler responds
+    handling,   ///< until the handler responds, or the end of that turn of the poller
     streaming,  ///< until the handler has finished the stream
     throttled,  ///< the response waits in a Throttle
     writing,    ///< until the kernel has accepted the whole response
@@ -202,6 +207,12 @@ class Session final : public api::Responder,
     closed,
   };
 
+  enum class Loan : std::uint8_t {
+    none,
+    running,
+    missed_event,  ///< it runs, and the poller has reported the socket, maybe after the worker had looked
+  };
+
   static constexpr CoarseClock::Duration no_deadline = CoarseClock::Duration::max();
 
   Share share(std::size_t size) const;
@@ -209,6 +220,7 @@ class Session final : public api::Responder,
   bool wants_input() const { return phase_ == Phase::idle || phase_ == Phase::header || phase_ == Phase::body; }
   bool wants_tls();
   void shake_hands();
+  void after_handshake_step(const TlsStream::Step& step);
   void refuse_plain();
   bool has_close_notify();
   void read_input();
@@ -250,7 +262,9 @@ class Session final : public api::Responder,
   void refuse_as_full();
   void send(api::Response response, bool keep_alive);
   void start_response(api::Response&& response, bool keep_alive, bool streamed);
+  void write_and_go_on();
   void write_response();
+  void after_write(std::size_t written_before, ResponseWriter::Progress progress);
   void write_later();
   void keep_unsent();
   std::size_t acknowledged() const;
@@ -262,6 +276,22 @@ class Session final : public api::Responder,
   void linger();
   void abandon();
   std::unique_ptr<ByteStream> leave();
+
+  /// Lends `stream_` and `writer_` to a worker, which calls `step`. Then the loop calls `rest` with the result, unless
+  /// the session was closed meanwhile. Until then, the loop may use only the stream's descriptor.
+  template <typename Step, typename Rest>
+  void lend(Step step, Rest rest) {
+    loan_ = Loan::running;
+    server_->workers.run([self = SessionPtr(this), step, rest]() mutable -> Workers::Rest {
+      return [self = std::move(self), result = step(), rest] {  // only the loop may count references
+        const Loan loan = self->end_loan();
+        if (self->is_open()) rest(result);
+        if (loan == Loan::missed_event && self->is_open()) self->on_ready({});
+      };
+    });
+  }
+  Loan end_loan();
+  bool is_lent() const { return loan_ != Loan::none; }
 
   bool speaks_grpc() const { return phase_ == Phase::grpc || (phase_ == Phase::idle && port_->service); }
   bool is_throttled() const { return Throttle::Hook::is_linked(); }
@@ -275,7 +305,7 @@ class Session final : public api::Responder,
   void check_grpc();
 
   ServerContext* server_;               ///< null once closed
-  std::unique_ptr<ByteStream> stream_;  ///< null once closed
+  std::unique_ptr<ByteStream> stream_;  ///< null once closed, and no longer lent
   const Port* port_;                    ///< invalid once closed
   Poller* poller_;                      ///< the one that has the socket; invalid once closed
   RequestReader reader_;
@@ -294,6 +324,7 @@ class Session final : public api::Responder,
   std::uint32_t pauses_seen_ = 0;
   SenderProbe probe_;
   Phase phase_ = Phase::idle;
+  Loan loan_ = Loan::none;  ///< only in the phases handshake, writing and closed
   const bool counted_;
   bool on_trial_ = false;      ///< the handshake is done, and no request was admitted yet
   bool preferred_ = false;     ///< the socket is in the poller for heartbeats

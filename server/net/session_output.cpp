@@ -14,6 +14,8 @@ namespace {
 constexpr std::size_t read_pace_min = 64 * 1024;  // bytes a second
 
 constexpr std::size_t short_body_bytes = 16 * 1024;
+/// To write less costs the loop hardly more than to wake a worker.
+constexpr std::size_t lent_bytes_min = std::size_t{64} << 10;
 
 }  // namespace
 
@@ -39,6 +41,15 @@ void Session::respond(api::Response&& response, bool streamed) {
     const std::size_t bytes = writer_.body() ? writer_.body_bytes() : 0;
     return (bytes <= short_body_bytes ? server_->short_throttle : server_->long_throttle)->add(*this, bytes);
   }
+  // Handlers and the kernel's sending evict each other from the processor's caches, so each runs for many in a row.
+  if (poller_->is_in_shared_turn() && !writer_.body())
+    return poller_->at_end_of_turn([self] {
+      if (self->is_open()) self->write_and_go_on();
+    });
+  write_and_go_on();
+}
+
+void Session::write_and_go_on() {
   write_response();
   serve_next();
 }
@@ -47,8 +58,7 @@ void Session::on_released() {
   const SessionPtr self(this);
   leave_throttle();
   if (grpc_) return serve_grpc();
-  write_response();
-  serve_next();
+  write_and_go_on();
 }
 
 /// If the handler has responded within handle(), process() continues with the next request. Otherwise the next turn of
@@ -104,8 +114,7 @@ void Session::finish() {
   blocked_ = part_refused_ = false;
   writer_.end_stream();
   enter(Phase::handling);
-  write_response();
-  serve_next();
+  write_and_go_on();
 }
 
 /// Writes the unsent bytes of a stream.
@@ -172,15 +181,26 @@ void Session::start_response(api::Response&& response, bool keep_alive, bool str
 
 void Session::write_response() {
   const std::size_t before = writer_.written();
-  const auto progress = writer_.write(*stream_);
-  if (writer_.written() > before) last_active_ = server_->clock.now();
+  const bool is_long = writer_.body() && writer_.body_bytes() >= before + lent_bytes_min;
+  if (!is_long || !server_->workers.has_room()) return after_write(before, writer_.write(*stream_));
+  if (phase_ != Phase::writing) write_later();
+  lend([this] { return writer_.write(*stream_); },
+       [this, before](ResponseWriter::Progress progress) {
+         after_write(before, progress);
+         serve_next();
+       });
+}
+
+void Session::after_write(std::size_t written_before, ResponseWriter::Progress progress) {
+  const bool has_advanced = writer_.written() > written_before;
+  if (has_advanced) last_active_ = server_->clock.now();
   switch (progress) {
     case ResponseWriter::Progress::done:
       return finish_response();
     case ResponseWriter::Progress::blocked:
       if (phase_ != Phase::writing) return write_later();
       if (reads_too_slowly()) return cut_as_too_slow();
-      if (writer_.written() > before) enter(Phase::writing);
+      if (has_advanced) enter(Phase::writing);
       return;
     case ResponseWriter::Progress::broken:
       return close();
@@ -231,7 +251,7 @@ void Session::cut_as_too_slow() {
 }
 
 void Session::cut() {
-  stream_->reset_on_close();
+  if (!is_lent()) stream_->reset_on_close();
   close();
 }
 

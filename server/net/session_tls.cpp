@@ -47,7 +47,7 @@ bool Session::handshake_waits_too_long() const {
 }
 
 void Session::on_turn() {
-  if (phase_ != Phase::handshake) return;
+  if (phase_ != Phase::handshake || is_lent()) return;
   const SessionPtr self(this);
   look_for_end();
   if (is_abandoned()) return close();
@@ -59,15 +59,20 @@ void Session::on_turn() {
   }
   auto& tls = static_cast<TlsStream&>(*stream_);
   if (port_->service) tls.offer_http2();
-  std::string reason;
-  switch (tls.handshake(reason)) {
+  if (!server_->workers.has_room()) return after_handshake_step(tls.handshake());
+  lend([&tls] { return tls.handshake(); }, [this](const TlsStream::Step& step) { after_handshake_step(step); });
+}
+
+void Session::after_handshake_step(const TlsStream::Step& step) {
+  const auto& tls = static_cast<const TlsStream&>(*stream_);
+  switch (step.progress) {
     case TlsStream::Progress::wants_input:
     case TlsStream::Progress::wants_output:
       return;
     case TlsStream::Progress::failed:
-      if (reason.empty()) return close();
+      if (step.reason.empty()) return close();
       ++server_->stats.tls_failures;
-      server_->report_tls("the TLS handshake with " + caller().address + " failed: " + reason);
+      server_->report_tls("the TLS handshake with " + caller().address + " failed: " + step.reason);
       return close();
     case TlsStream::Progress::done:
       ++server_->stats.tls_handshakes;

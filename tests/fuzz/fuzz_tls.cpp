@@ -77,9 +77,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   Pipe up, down;
   TlsStream server(*context, std::make_unique<PipeStream>(up, down));
   TlsStream client(TlsContext::for_peers(), std::make_unique<PipeStream>(down, up));
-  std::string reason, sent, received;
+  std::string sent, received;
   for (int flight = 0; flight < 2; ++flight)
-    for (TlsStream* end : {&client, &server}) end->handshake(reason);
+    for (TlsStream* end : {&client, &server}) end->handshake();
   if (server.channel_binding() != client.channel_binding()) std::abort();
 
   std::size_t used = 0;

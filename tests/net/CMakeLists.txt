@@ -35,6 +35,7 @@ muster_test_program(net_tests TEST net_tests LABELS net threads TIMEOUT 300
     peers/balanced_addresses_test.cpp
     http/body_files_test.cpp
     io/deadline_checks_test.cpp
+    io/workers_test.cpp
     overload/departures_test.cpp
     overload/handshake_turns_test.cpp
     overload/overload_rules_test.cpp

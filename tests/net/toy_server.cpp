@@ -23,6 +23,7 @@ ToyServer::ToyServer(net::Limits limits) : pattern_(std::make_shared<std::string
     const std::lock_guard lock(mutex_);
     reports_.push_back(sentence);
   });
+  server_->start_workers(2);
   server_->listen("127.0.0.1", 0);
   port_ = server_->port();
   thread_ = std::thread([this] { loop_.run(); });

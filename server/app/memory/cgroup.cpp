@@ -35,8 +35,8 @@ std::size_t memory_statistic(const std::string& statistics, const std::string& n
              : model::leading_number<std::size_t>(std::string_view(statistics).substr(at + name.size() + 1), 0);
 }
 
-bool lists_memory_controller(const std::string& list) {
-  return ("," + list + ",").find(",memory,") != std::string::npos;
+bool lists_controller(const std::string& list, const std::string& controller) {
+  return ("," + list + ",").contains("," + controller + ",");
 }
 
 /// That is how a container with its own cgroup namespace sees a mount of its host's groups.
@@ -78,7 +78,9 @@ CgroupReading read_group_of_version_2(const std::string& folder) {
 
 }  // namespace
 
-Cgroup::Cgroup(std::string root) : root_(std::move(root)) {
+Cgroup::Cgroup(std::string root) : Cgroup(std::move(root), "memory") {}
+
+Cgroup::Cgroup(std::string root, std::string controller) : root_(std::move(root)), controller_(std::move(controller)) {
   const std::string path = root_ + "/proc/self/mountinfo";
   const auto [text, error] = read_kernel_file(path);
   if (error != 0) mounts_problem_ = unreadable_file(path, error).problem;
@@ -91,7 +93,7 @@ Cgroup::Cgroup(std::string root) : root_(std::move(root)) {
     }
     fields >> type >> other >> options;
     // Where both versions are mounted, the controller belongs to version 1 if that lists it.
-    const bool is_version_1 = type == "cgroup" && lists_memory_controller(options);
+    const bool is_version_1 = type == "cgroup" && lists_controller(options, controller_);
     if (!is_version_1 && (is_version_1_ || type != "cgroup2")) continue;
     const bool is_first_of_version = mount_point_.empty() || is_version_1 != is_version_1_;
     const bool covers_earlier = root_ + point == mount_point_;
@@ -107,11 +109,26 @@ std::string Cgroup::own_folder(const std::string& groups) const {
   std::istringstream fields(groups);
   for (std::string number, controllers, group;
        std::getline(fields, number, ':') && std::getline(fields, controllers, ':') && std::getline(fields, group);) {
-    if (is_version_1_ ? !lists_memory_controller(controllers) : number != "0") continue;
+    if (is_version_1_ ? !lists_controller(controllers, controller_) : number != "0") continue;
     if (group.starts_with(mounted_group_ + "/") && group != "/" && !is_outside_namespace(group))
       return mount_point_ + group.substr(mounted_group_.size());
   }
   return mount_point_;
+}
+
+std::size_t Cgroup::whole_cores(const std::string& root) {
+  const Cgroup cpu(root, "cpu");
+  std::size_t cores = SIZE_MAX;
+  if (cpu.mount_point_.empty()) return cores;
+  for (std::string folder = cpu.own_folder(read_kernel_file(root + "/proc/self/cgroup").text);;
+       folder.resize(folder.rfind('/'))) {
+    const auto text = [&](const char* name) { return read_kernel_file(folder + name).text; };
+    std::istringstream limit(cpu.is_version_1_ ? text("/cpu.cfs_quota_us") + text("/cpu.cfs_period_us")
+                                               : text("/cpu.max"));
+    if (std::int64_t quota = 0, period = 0; limit >> quota >> period && quota > 0 && period > 0)  // not `max` or -1
+      cores = std::min(cores, static_cast<std::size_t>(quota / period));
+    if (folder.size() <= cpu.mount_point_.size()) return cores;
+  }
 }
 
 CgroupReading Cgroup::read() const {

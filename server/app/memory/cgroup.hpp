@@ -31,12 +31,18 @@ class Cgroup {
   /// Finds the group anew each time, since a process can be moved.
   CgroupReading read() const;
 
+  /// How many whole cores the CPU limits of the groups allow. SIZE_MAX if there is no limit, or it cannot be read.
+  static std::size_t whole_cores(const std::string& root = {});
+
  private:
+  Cgroup(std::string root, std::string controller);
+
   CgroupReading read_groups() const;
   std::string own_folder(const std::string& groups) const;
 
   std::string root_;
-  std::string mount_point_;     ///< empty if the system has no memory controller
+  std::string controller_;
+  std::string mount_point_;     ///< empty if the system has no such controller
   std::string mounted_group_;   ///< the group at the mount point, without a final slash
   std::string mounts_problem_;  ///< why the list of mounts could not be read
   bool is_version_1_ = false;

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <malloc.h>
+#include <sched.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -62,6 +63,14 @@ std::size_t raise_open_files() {
 void reserve_descriptors(std::size_t count) {
   const int last = ::fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, static_cast<int>(std::min(count, raise_open_files() - 1)));
   if (last >= 0) ::close(last);
+}
+
+std::size_t worker_threads(std::size_t cores_max) {
+  constexpr std::size_t threads_max = 4;  // the loop cannot keep more of them busy
+  cpu_set_t cores;
+  // The call fails on a machine with more cores than the set has room for.
+  const int count = ::sched_getaffinity(0, sizeof cores, &cores) == 0 ? CPU_COUNT(&cores) : CPU_SETSIZE;
+  return std::clamp<std::size_t>(std::min(static_cast<std::size_t>(count), cores_max), 1, threads_max + 1) - 1;
 }
 
 void tune_allocator() {

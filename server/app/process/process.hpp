@@ -15,6 +15,9 @@ std::size_t raise_open_files();
 /// doubling of the table blocks accept() for many milliseconds.
 void reserve_descriptors(std::size_t count);
 
+/// How many threads should work beside the loop: one for each further core that the process may use, and at most four.
+std::size_t worker_threads(std::size_t cores_max);
+
 /// Limits the number of the allocator's arenas, because this process has few threads. By default there may be eight per
 /// core, which wastes memory. Call it before the first thread starts.
 void tune_allocator();

@@ -74,6 +74,7 @@ void Poller::deliver() {
     end_ = std::max(0, ::epoll_wait(set_.native_handle(), events_.data(), events_per_turn, 0));
   }
   const auto until = std::chrono::steady_clock::now() + turn_max;
+  is_in_shared_turn_ = end_ - next_ > 1;
   while (next_ < end_) {
     const epoll_event& event = events_[next_++];
     if (!event.data.ptr) continue;
@@ -84,6 +85,9 @@ void Poller::deliver() {
                     .broken = (event.events & EPOLLERR) != 0});
     if (next_ < end_ && std::chrono::steady_clock::now() > until) break;
   }
+  is_in_shared_turn_ = false;
+  for (auto& action : at_end_) action();
+  at_end_.clear();
   if (!set_.is_open()) return;
   if (end_ > 1) precedence_->note_turn(until - turn_max);  // a link keeps up with one request a round
   precedence_->set_crowded(work_, next_ < end_ || end_ == events_per_turn);

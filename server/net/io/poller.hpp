@@ -3,7 +3,10 @@
 #include <sys/epoll.h>
 
 #include <array>
+#include <functional>
 #include <memory>
+#include <utility>
+#include <vector>
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
@@ -49,6 +52,11 @@ class Poller : public std::enable_shared_from_this<Poller> {
   /// Call it before closing the descriptor; on_ready() may call it too. `watched` is not notified afterwards.
   void remove(int descriptor, Watched& watched);
 
+  /// Whether the poller is notifying several sockets in a row.
+  bool is_in_shared_turn() const { return is_in_shared_turn_; }
+  /// Only in a shared turn, which lasts about a millisecond at most.
+  void at_end_of_turn(std::move_only_function<void()> action) { at_end_.push_back(std::move(action)); }
+
   /// Call it each tick. Returns whether ready sockets wait too long for their notification.
   bool check(const CoarseClock& clock);
 
@@ -73,6 +81,8 @@ class Poller : public std::enable_shared_from_this<Poller> {
   std::array<epoll_event, events_per_turn> events_;
   int next_ = 0;  ///< events_[next_, end_) are not delivered yet
   int end_ = 0;
+  bool is_in_shared_turn_ = false;
+  std::vector<std::move_only_function<void()>> at_end_;
 };
 
 }  // namespace muster::net

@@ -113,8 +113,7 @@ void Socket::dial(const Destination& to, bool tls) {
 /// `tls` is the stream of socket(), as long as that is open.
 void Socket::begin_tls(TlsStream& tls, const Destination& to) {
   if (!socket().stream()) return fail(asio::error::operation_aborted);
-  std::string reason;
-  const TlsStream::Progress progress = tls.handshake(reason);
+  const auto [progress, reason] = tls.handshake();
   if (progress == TlsStream::Progress::done) return request_upgrade(to);
   if (progress == TlsStream::Progress::failed && reason.empty()) return fail(asio::error::eof);
   if (progress == TlsStream::Progress::failed)

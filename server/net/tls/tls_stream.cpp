@@ -109,17 +109,17 @@ int TlsStream::write_lower(BIO* bio, const char* bytes, int size) {
   return written > 0 ? static_cast<int>(*written) : -1;
 }
 
-TlsStream::Progress TlsStream::handshake(std::string& reason) {
+TlsStream::Step TlsStream::handshake() {
   ERR_clear_error();
   const int error = SSL_get_error(session_.get(), SSL_do_handshake(session_.get()));
-  reason = take_tls_error();
-  if (error == SSL_ERROR_WANT_READ) return Progress::wants_input;
-  if (error == SSL_ERROR_WANT_WRITE) return Progress::wants_output;
+  std::string reason = take_tls_error();
+  if (error == SSL_ERROR_WANT_READ) return {Progress::wants_input};
+  if (error == SSL_ERROR_WANT_WRITE) return {Progress::wants_output};
   open_ = error == SSL_ERROR_NONE;
-  if (open_) return Progress::done;
+  if (open_) return {Progress::done};
   if (const long result = SSL_get_verify_result(session_.get()); result != X509_V_OK && SSL_is_server(session_.get()))
     reason.append(": ").append(X509_verify_cert_error_string(result));
-  return Progress::failed;
+  return {Progress::failed, std::move(reason)};
 }
 
 /// Call it after a read or write without success. Returns false if the connection has ended.

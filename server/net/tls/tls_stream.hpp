@@ -11,10 +11,14 @@
 
 namespace muster::net {
 
-/// TLS over another stream. The context decides whether this end is the server. Use it on one thread.
+/// TLS over another stream. The context decides whether this end is the server. Use it on one thread at a time.
 class TlsStream final : public ByteStream {
  public:
   enum class Progress : std::uint8_t { done, wants_input, wants_output, failed };
+  struct Step {
+    Progress progress;
+    std::string reason = {};  ///< why it has failed; empty if the other side closed the connection
+  };
 
   /// `context` need not outlive the stream. Throws std::bad_alloc.
   TlsStream(const TlsContext& context, std::unique_ptr<ByteStream> lower);
@@ -26,9 +30,8 @@ class TlsStream final : public ByteStream {
   void set_server_name(std::string name);
   /// Makes a server agree to HTTP/2 if the client asks for it by ALPN. Call it before handshake().
   void offer_http2() { net::offer_http2(session_.get()); }
-  /// Call it until it is done, before read() and write(). After `failed`, `reason` says why. It is empty if the
-  /// other side closed the connection.
-  Progress handshake(std::string& reason);
+  /// Call it until it is done, before read() and write().
+  Step handshake();
   /// Whether this end has sent its part of the key exchange. A server has then done its costly step.
   bool has_sent_key() const;
   /// The names in the verified certificate of the client. None if it sent no certificate.

@@ -242,9 +242,8 @@ TEST_CASE("a server that asks for another hello has not sent its key yet") {
   SSL_set_fd(client.get(), ends[0]);
   net::TlsStream server(*self_signed_context(), std::make_unique<net::TcpStream>(ends[1]));
   for (const bool second_hello : {false, true}) {
-    std::string reason;
     SSL_connect(client.get());
-    REQUIRE(server.handshake(reason) == net::TlsStream::Progress::wants_input);
+    REQUIRE(server.handshake().progress == net::TlsStream::Progress::wants_input);
     CHECK(server.has_sent_key() == second_hello);
   }
 }

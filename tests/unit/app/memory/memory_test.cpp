@@ -75,6 +75,25 @@ TEST_CASE("the memory controller of version 1 is found beside a mount of version
   CHECK(system.read() == Use{9000, 8500});
 }
 
+TEST_CASE("the lowest CPU limit of the cgroups gives the whole cores") {
+  const System second(version_2_mount, "0::/pod/node\n");
+  second.put("cg/pod/node/cpu.max", "max 100000\n");
+  CHECK(Cgroup::whole_cores(second.root.path) == SIZE_MAX);
+  second.put("cg/pod/cpu.max", "350000 100000\n");
+  CHECK(Cgroup::whole_cores(second.root.path) == 3);
+  second.put("cg/pod/node/cpu.max", "50000 100000\n");
+  CHECK(Cgroup::whole_cores(second.root.path) == 0);
+
+  const System first(std::string(version_2_mount) + "31 24 0:27 / /v1 rw - cgroup cgroup rw,cpu,cpuacct\n",
+                     "6:cpuset:/\n5:cpu,cpuacct:/a\n0::/\n");
+  first.put("v1/a/cpu.cfs_period_us", "100000\n");
+  first.put("v1/a/cpu.cfs_quota_us", "-1\n");
+  CHECK(Cgroup::whole_cores(first.root.path) == SIZE_MAX);
+  first.put("v1/a/cpu.cfs_quota_us", "200000\n");
+  CHECK(Cgroup::whole_cores(first.root.path) == 2);
+  CHECK(Cgroup::whole_cores(System("", "").root.path) == SIZE_MAX);
+}
+
 TEST_CASE("a limit that cannot be read is reported, and the others still count") {
   const System system(version_2_mount, "0::/pod/node\n");
   const auto problem = [&] { return Cgroup(system.root.path).read().problem; };

@@ -1,0 +1,34 @@
+#include "server/net/io/workers.hpp"
+
+#include <utility>
+
+#include <boost/asio/post.hpp>
+
+namespace muster::net {
+
+void Workers::start(std::size_t threads) {
+  if (threads > 0) threads_.emplace(threads);
+  steps_max_ = threads * steps_per_thread;
+}
+
+void Workers::stop() {
+  if (threads_) threads_->join();
+  steps_max_ = 0;
+  rests_ = std::make_shared<std::list<Rest>>();
+}
+
+void Workers::run(Step step) {
+  const auto place = rests_->emplace(rests_->end());
+  boost::asio::post(*threads_, [&loop = loop_, weak = std::weak_ptr(rests_), place, work = std::move(step)]() mutable {
+    *place = work();
+    boost::asio::post(loop, [weak, place] {
+      const auto rests = weak.lock();
+      if (!rests) return;
+      Rest rest = std::move(*place);
+      rests->erase(place);
+      rest();
+    });
+  });
+}
+
+}  // namespace muster::net
