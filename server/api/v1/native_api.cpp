@@ -46,6 +46,7 @@ constexpr Route<RouteHandler> routes[] = {
     {"/v1/summary", Method::get, Role::read, &Reads::summary},
     {"/v1/whoami", Method::get, Role::open, &Reads::whoami},
     {"/v1/watch", Method::get, Role::read, &Watches::open},
+    {"/v1/watch/{stream}", Method::delete_, Role::read, &Watches::end},
     {"/v1/renew", Method::post, Role::register_, &Writes::renew_many},
     {"/v1/self-preservation", Method::get, Role::read, &Reads::self_preservation},
     {"/v1/self-preservation/{kind}", Method::delete_, Role::operate_all, &Writes::release_preservation},
@@ -184,7 +185,7 @@ void NativeApi::Impl::handle(const Request& request, Responder& responder) {
   auto problem = access_.admit(exchange.request, route->role, traffic_of(*route), Overload::refuse);
   // A batch of heartbeats can take milliseconds, so it must not delay the single ones.
   if (!problem && route->handler == RouteHandler(&Writes::renew)) request.connection->renews = true;
-  const bool is_stream = std::holds_alternative<decltype(&Watches::open)>(route->handler);
+  const bool is_stream = route->handler == RouteHandler(&Watches::open);
   if (is_stream && problem && problem->limit.starts_with("rate_limits.")) return ask_to_return(exchange, *problem);
   if (!problem) {
     if (const auto error = read_key(route->path, segments, settings_.instance, exchange.key)) {

@@ -168,6 +168,10 @@ Problem nothing_to_restore() {
               "GET /v1/deregistrations lists what can be restored.");
 }
 
+Problem unknown_stream() {
+  return make(404, "unknown-stream", "No such stream", "This node has no open stream of your identity with this id.");
+}
+
 Problem no_split(const std::string& service) {
   return make(404, "no-split", "The service has no split", "The service " + service + " has no split.");
 }

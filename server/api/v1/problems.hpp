@@ -32,6 +32,7 @@ Problem not_encoded_problem();
 
 Problem unknown_service(std::string_view service);
 Problem unknown_instance();
+Problem unknown_stream();
 Problem unknown_node(std::string_view name);
 /// What should be retired is not gone.
 Problem still_in_use(std::string detail);

@@ -1,12 +1,13 @@
 #include "server/api/v1/watches.hpp"
 
+#include <algorithm>
 #include <array>
-#include <iterator>
 #include <optional>
 #include <string_view>
 #include <tuple>
 #include <utility>
 
+#include "proto/model/number.hpp"
 #include "server/api/common/client_kind.hpp"
 #include "server/api/v1/parameters.hpp"
 #include "server/api/v1/problems.hpp"
@@ -38,9 +39,10 @@ void ask_to_return(const Exchange& exchange, const Problem& problem) {
   exchange.respond(std::move(response));
 }
 
-WatchStream::WatchStream(Watches& all, const Request& request, WatchQuery query)
+WatchStream::WatchStream(Watches& all, std::uint64_t id, const Request& request, WatchQuery query)
     : Waiter(all.hub_.schedule, query.names),
       all_(all),
+      id_(id),
       place_(all.hub_.stream_places, request.caller->identity),
       client_(group_->streams.try_emplace(WatchClient(watch_client_of(request))).first),
       catch_up_until_(all.registry_.monotonic() + catch_up_max),
@@ -68,6 +70,7 @@ bool WatchStream::open(Responder& responder, std::string_view warning) {
   head.content_type = "text/event-stream";
   // Without these, HAProxy holds events back to compress them, and nginx buffers them.
   head.add_header("Cache-Control", "no-store, no-transform").add_header("X-Accel-Buffering", "no");
+  head.add_header("Muster-Stream", std::to_string(id_));
   add_warning(head, warning);
   stream_ = responder.open_stream(std::move(head), *this);
   return stream_ != nullptr;
@@ -83,6 +86,13 @@ bool WatchStream::may_be_old() {
 
 bool WatchStream::is_up_to_date() {
   return synced_ && progress_.revision == all_.registry_.core().revision() && isolated_ == may_be_old();
+}
+
+/// Whether the client lacks nothing, although other services may have changed. It costs far less than an empty part.
+bool WatchStream::is_idle() {
+  return synced_ && isolated_ == may_be_old() && std::ranges::all_of(group_->topics, [this](const WatchTopic* topic) {
+           return topic->kind != WatchTopic::Kind::all && topic->changed <= progress_.whole;
+         });
 }
 
 /// Returns null if the part will be ready later.
@@ -107,19 +117,33 @@ WatchPartPtr WatchStream::next_part() {
 void WatchStream::serve() {
   if (blocked_) return;
   const core::Monotonic now = all_.registry_.monotonic();
-  if (!is_up_to_date() || now >= sign_of_life_) {
+  if ((now >= sign_of_life_ || !is_up_to_date()) && !advance(now)) return;
+  if (!has_time()) all_.hub_.schedule.wake_at(*this, sign_of_life_);
+}
+
+/// Sends what is due. Returns false if some of it has to wait, and will wake this stream.
+bool WatchStream::advance(core::Monotonic now) {
+  if (now < cursor_due_ && is_idle()) {
+    const std::uint64_t revision = all_.registry_.core().revision();
+    progress_ = {revision, revision};
+    if (now < sign_of_life_) return true;
+    if (!write(nullptr, empty_comment)) return false;
+  } else {
     const WatchPartPtr part = next_part();
-    if (!part) return all_.hub_.schedule.wake_at(*this, now + check_period);
+    if (!part) {
+      all_.hub_.schedule.wake_at(*this, now + check_period);
+      return false;
+    }
     if (part->events == 0 && part->last && now < sign_of_life_ && !group_->readable.shows_all()) {
       progress_ = {part->revision, part->revision};  // only hidden services have changed
-    } else {
-      send(part);
-      if (blocked_) return;
-      if (!part->last) return all_.hub_.schedule.wake(*this);
-      sign_of_life_ = now + alive_ - (now + alive_) % sign_of_life_grid;
+      return true;
     }
+    send(part);
+    if (!blocked_ && !part->last) all_.hub_.schedule.wake(*this);
+    if (blocked_ || !part->last) return false;
   }
-  if (!has_time()) all_.hub_.schedule.wake_at(*this, sign_of_life_);
+  sign_of_life_ = now + alive_ - (now + alive_) % sign_of_life_grid;
+  return true;
 }
 
 /// Returns false if the client has yet to read what was sent before.
@@ -156,7 +180,13 @@ void WatchStream::on_writable() {
 }
 
 void WatchStream::on_client_gone() {
-  all_.streams_.erase(in_streams_);
+  all_.streams_.erase(auto(id_));
+}
+
+/// Destroys this object.
+void WatchStream::end() {
+  stream_->finish();
+  on_client_gone();
 }
 
 /// Sends the last cursor, and ends the stream. The clients wait for different times, so that they do not all connect to
@@ -168,8 +198,7 @@ void WatchStream::on_drain() {
   const auto text =
       std::make_shared<const std::string>("retry: " + std::to_string(milliseconds(all_.random_)) + "\n\n");
   std::ignore = stream_->write({text, *text});  // A client that reads slowly does without it.
-  stream_->finish();
-  all_.streams_.erase(in_streams_);
+  end();
 }
 
 Watches::Watches(Registry& registry, Background& background, const WatchSettings& settings,
@@ -202,14 +231,27 @@ void Watches::open(const ExchangePtr& exchange) {
   const std::string& identity = exchange->request.caller->identity;
   if (const auto problem = check_limits(identity, query.names)) return ask_to_return(*exchange, *problem);
   const std::string warning = std::exchange(query.warning, {});
-  WatchStream& stream = streams_.emplace_back(*this, exchange->request, std::move(query));
-  stream.in_streams_ = std::prev(streams_.end());
+  // The hash has a random seed. So behind a balancer, the id of a stream means nothing at another node.
+  std::uint64_t id = registry_.core().name_hash()(std::to_string(++opened_));
+  while (streams_.contains(id)) ++id;
+  WatchStream& stream = streams_.try_emplace(id, *this, id, exchange->request, std::move(query)).first->second;
   if (!stream.updates().admit()) {
-    streams_.pop_back();
+    streams_.erase(id);
     return ask_to_return(*exchange, busy_problem());
   }
-  if (!stream.open(*exchange->responder, warning)) return streams_.pop_back();
+  if (!stream.open(*exchange->responder, warning)) return stream.on_client_gone();
   hub_.schedule.wake(stream);
+}
+
+void Watches::end(const ExchangePtr& exchange) {
+  const auto id = model::parse_number<std::uint64_t>(exchange->target.segments.back());
+  const auto found = id ? streams_.find(*id) : streams_.end();
+  if (found == streams_.end() || found->second.place_.identity() != exchange->request.caller->identity)
+    return exchange->respond(problem_response(unknown_stream()));
+  found->second.end();
+  Response response;
+  response.status = 204;
+  exchange->respond(std::move(response));
 }
 
 void Watches::wait(const ExchangePtr& exchange, core::Monotonic time, LongPoll::Attempt attempt) {

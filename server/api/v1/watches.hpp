@@ -2,13 +2,13 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <list>
 #include <memory>
 #include <optional>
 #include <random>
 #include <span>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 
 #include "proto/model/limits.hpp"
 #include "proto/peer/watchers.hpp"
@@ -32,7 +32,7 @@ class Watches;
 /// caught up. So a slow client gets the last state of each instance, but perhaps not those in between.
 class WatchStream final : public Waiter, public LongRequest {
  public:
-  WatchStream(Watches& all, const Request& request, WatchQuery query);
+  WatchStream(Watches& all, std::uint64_t id, const Request& request, WatchQuery query);
   ~WatchStream();
 
   /// Returns false if there is nothing to do, because the client has gone already.
@@ -49,14 +49,17 @@ class WatchStream final : public Waiter, public LongRequest {
   WatchUpdates& updates() const { return *static_cast<WatchUpdates*>(group_->updates.get()); }
   bool may_be_old();
   bool is_up_to_date();
+  bool is_idle();
   WatchPartPtr next_part();
   bool write(std::shared_ptr<const void> owner, std::span<const std::string_view> pieces);
   void send(const WatchPartPtr& part);
+  bool advance(core::Monotonic now);
+  void end();
 
   Watches& all_;
+  const std::uint64_t id_;
   const WatchPlaces::Place place_;
   StreamsByClient::iterator client_;  ///< in its group
-  std::list<WatchStream>::iterator in_streams_;
   ResponseStream* stream_ = nullptr;
   /// What a client that continues has asked for. Null once it has got an update.
   std::unique_ptr<WatchQuery> start_;
@@ -83,6 +86,8 @@ class Watches final : Follower {
           const model::InstanceLimits& limits);
 
   void open(const ExchangePtr& exchange);
+  /// Ends a stream of the same identity. Unlike closing, that leaves the client its connection for the next stream.
+  void end(const ExchangePtr& exchange);
   /// Lets a request for a service, or for the list of services, wait. `attempt` is called when that has changed, and
   /// after `time`.
   void wait(const ExchangePtr& exchange, core::Monotonic time, LongPoll::Attempt attempt);
@@ -110,7 +115,8 @@ class Watches final : Follower {
   const model::InstanceLimits& limits_;
   SharedByStreams shared_;
   WatchHub hub_;
-  std::list<WatchStream> streams_;
+  std::unordered_map<std::uint64_t, WatchStream> streams_;  ///< by id
+  std::uint64_t opened_ = 0;
   std::minstd_rand random_;
   bool isolated_ = false;
   const std::unique_ptr<Subscription> for_memory_ = registry_.subscribe(*this, nullptr);

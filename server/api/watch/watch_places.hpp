@@ -26,6 +26,8 @@ class WatchPlaces {
       if (--count_->second == 0) places_.by_identity_.erase(count_);
     }
 
+    const std::string& identity() const { return count_->first; }
+
    private:
     WatchPlaces& places_;
     Counts::iterator count_;

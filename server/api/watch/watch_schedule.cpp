@@ -63,7 +63,7 @@ void WatchSchedule::wake_all() {
 void WatchSchedule::wake_at(Waiter& waiter, core::Monotonic time) {
   waiter.WaiterTimeHook::unlink();
   waiter.time_ = time;
-  timers_.insert(waiter);
+  timers_.insert(timers_.end(), waiter);  // where it mostly belongs
   call_by(time);
 }
 

@@ -57,6 +57,7 @@ READS = [
         overrides?host=$ip node peers diff alerts snapshot events?limit=20 events?id=n$n&limit=1
         watchers?service=beats calls calls?service=beats history?service=$service
         deregistrations?service=$service"""),
+    "main 4 DELETE /v1/watch/$n",
     "main 4 GET /v1/services/stray$n", *each("stream 2 GET /v1/watch", "?service=$service ?vip=e$n ?"),
     *each("main 2 GET /eureka/", """apps apps/delta apps/$service apps/$service/e$n instances/e$n vips/$service
         svips/e7 status"""),

@@ -3,6 +3,7 @@
 Method: real daemons, and attackers who downgrade, record, replay and relay."""
 import contextlib
 import os
+import re
 import select
 import shutil
 import signal
@@ -11,6 +12,7 @@ import ssl
 import subprocess
 import sys
 import threading
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
@@ -153,6 +155,38 @@ class Clients(SecuredTest):
             eventually(SOON_S, lambda: self.assertGreater(self.metric("muster_http_unsent_bytes"), 0))
             for _ in range(6):
                 self.assertEqual([one["metadata"] for one in client.read().json()["instances"]], [metadata] * 100)
+
+    def test_a_crowd_gets_its_handshakes_and_large_lists_while_half_of_it_leaves(self):
+        metadata = {str(key): str(key) * 3000 for key in range(4)}
+        self.start("[rate_limits]\nreads_per_second = 0\n")
+        for number in range(20):
+            self.assertEqual(self.node.put(f"{INSTANCE}{number}", {"metadata": metadata}).status, 201)
+
+        def visit(number):
+            with self.node.connect() as client:
+                client.send("GET", "/v1/services/orders")
+                return number % 2 == 0 or [one["metadata"] for one in client.read().json()["instances"]] == [metadata] * 20
+
+        with ThreadPoolExecutor(50) as crowd:
+            self.assertTrue(all(crowd.map(visit, range(200))))
+        eventually(SOON_S, lambda: self.assertEqual(self.metric("muster_http_unsent_bytes"), 0))
+
+    def test_a_node_on_one_core_has_no_workers(self):
+        cores = os.sched_getaffinity(0)
+        os.sched_setaffinity(0, {min(cores)})
+        self.addCleanup(os.sched_setaffinity, 0, cores)
+        self.start().wait_for_log("listening .* workers=0")
+        self.expect(200, "GET", "/v1/services")
+
+    def test_only_its_own_identity_ends_a_stream_which_leaves_the_connection_usable(self):
+        own, other = ({"Authorization": f"Bearer {self.credentials.token(name, 'read')}"} for name in ("own", "other"))
+        with self.start().connect() as client:
+            for _ in range(2):
+                client.send("GET", "/v1/watch?service=orders", own)
+                path = "/v1/watch/" + re.search(r"Muster-Stream: (\d+)", client.socket.recv(1 << 16).decode())[1]
+                self.expect(404, "DELETE", path, headers=other)
+                self.expect(204, "DELETE", path, headers=own)
+                self.assertTrue(self.read_until(client, b"0\r\n\r\n"))
 
     def test_a_crash_is_detected_over_tls(self):
         with self.start().connect() as client, socket.create_server(("127.0.0.1", 0)) as port:

@@ -82,6 +82,21 @@ class GatewayWithTls(CallerTest):
         self.soon(lambda: self.assertRaisesRegex(AssertionError, "404", self.caller.ask, "gateway", "late"))
         self.soon(lambda: self.assertNotIn("late", self.caller.ask("services")))
 
+    def test_new_names_cost_no_further_handshakes(self):
+        def handshakes():
+            return sum(int(re.search(r"^muster_tls_handshakes_total (\d+)", node.get("/metrics").text, re.MULTILINE)[1])
+                       for node in self.nodes)
+
+        names = [f"name{number}" for number in range(10)]
+        for name in names:
+            register(self.nodes[0], name, A)
+        self.nodes.wait_equal()
+        first = handshakes()
+        before = handshakes()
+        for name in names:
+            self.assertEqual(list(self.caller.instances(name)), ["a"])
+        self.assertLess(handshakes() - before - (before - first), len(names) / 2)
+
     def test_eurekas_old_copy_does_not_bring_back_the_last_instance(self):
         self.reaches("web", "last", "a")
         self.nodes[0].put(path("last", "a") + "/drain", {})

@@ -95,6 +95,7 @@ TEST_CASE("every route of the native API and the operations API has the role tha
             "read GET /v1/summary",
             "open GET /v1/whoami",
             "read GET /v1/watch",
+            "read DELETE /v1/watch/{stream}",
             "register POST /v1/renew",
             "read GET /v1/self-preservation",
             "operate DELETE /v1/self-preservation/{kind}",

@@ -222,6 +222,33 @@ TEST_CASE("a watcher that omits idle ids gets comments, and an id with each chan
   CHECK(ids() == 1);
 }
 
+TEST_CASE("a watcher that has got only comments while other services changed gets just its next change") {
+  Fixture fixture;
+  register_at(fixture, "orders", "a", "shop");
+  StreamCopy copy(fixture, GENERATE("vip=shop&alive_ms=2000", "service=orders&alive_ms=2000"),
+                  {{"Muster-Omit", "idle-ids"}});
+  for (int number = 0; number < 5; ++number) {
+    register_at(fixture, "other", std::to_string(number), "other");
+    fixture.registry.advance(std::chrono::seconds(2));
+    CHECK(copy.watcher.read() == ":\n\n");
+  }
+  register_at(fixture, "orders", "b", "shop");
+  CHECK(copy.read() == InstanceNames{"orders/a", "orders/b"});
+  CHECK(copy.events == std::vector<std::string>{"change"});
+}
+
+TEST_CASE("a stream ends when its id is deleted, and no other stream does") {
+  Fixture fixture;
+  const StreamCopy first(fixture, "vip=shop"), second(fixture, "vip=shop");
+  const std::string path = "/v1/watch/" + first.watcher.answer().header("Muster-Stream").value();
+  for (const char* unknown : {"/v1/watch/1", "/v1/watch/-1", "/v1/watch/x"})
+    CHECK(fixture.call("DELETE", unknown).status == 404);
+  CHECK(fixture.call("DELETE", path).status == 204);
+  CHECK(first.watcher.finished());
+  CHECK(second.watcher.waits());
+  CHECK(fixture.call("DELETE", path).status == 404);
+}
+
 TEST_CASE("an instance that left a VIP address is removed, even if many changes are sent before its last one") {
   Fixture fixture;
   register_at(fixture, "orders", "leaver", "shop");

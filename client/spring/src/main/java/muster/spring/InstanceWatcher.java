@@ -32,7 +32,8 @@ final class InstanceWatcher extends Follower {
   // Guarded by this.
   private Scope wanted = Scope.NONE;
   private CompletableFuture<Void> ready = CompletableFuture.completedFuture(null);
-  private boolean synced;
+  /** The open stream once it has sent its lists, and otherwise null. */
+  private OpenStream synced;
   private boolean failing;
   /** Whether no node has sent a batch since the last wait began. Another wait would then be in vain too. */
   private boolean unanswered;
@@ -84,8 +85,8 @@ final class InstanceWatcher extends Follower {
         unanswered = true;
         ready = new CompletableFuture<Void>().completeOnTimeout(null, FIRST_LIST_WAIT_MS, TimeUnit.MILLISECONDS);
       }
-      if (synced) {
-        cancel(); // a stream that is not yet synced goes on, so that a burst of names cannot starve it
+      if (synced != null) {
+        synced.end(); // a stream that is not yet synced goes on, so that a burst of names cannot starve it
       }
       start();
     }
@@ -113,17 +114,18 @@ final class InstanceWatcher extends Follower {
     }
     try {
       ClassicHttpResponse response = open(request);
-      apply(new EventReader(body(response), BYTES_MAX), scope, node, response.containsHeader("Muster-Refilling"));
+      apply(new OpenStream(nodes, node, request, response), new EventReader(body(response), BYTES_MAX), scope, node,
+          response.containsHeader("Muster-Refilling"));
     } catch (IOException | RuntimeException failure) {
       synchronized (this) {
-        boolean cancelledForNewName = synced && wanted != scope;
-        synced = false;
+        final boolean endedForNewName = synced != null && synced.hasEndedWith(failure);
+        synced = null;
         boolean isRefused = failure instanceof Refused refused && FILTER_REFUSED.contains(refused.status);
         if (isRefused && request.containsHeader("Muster-Resume")) {
           wasSure = false; // a proxy may object only to this header, so the next request goes without it
         } else if (isRefused && !scope.all()) {
           wanted = Scope.ALL;
-        } else if (!cancelledForNewName) {
+        } else if (!endedForNewName) {
           throw failure;
         }
       }
@@ -143,8 +145,9 @@ final class InstanceWatcher extends Follower {
     }
   }
 
-  /** Returns when the stream must be opened again: for more names, or to replace the lists of a poll. */
-  private void apply(EventReader events, Scope scope, Node node, boolean refilling) throws IOException {
+  /** Returns when the stream must be opened again to replace the lists of a poll. */
+  private void apply(OpenStream stream, EventReader events, Scope scope, Node node, boolean refilling)
+      throws IOException {
     long patientUntilNs = System.nanoTime() + ISOLATED_PATIENCE_NS;
     while (true) {
       EventReader.Batch batch = events.next();
@@ -171,11 +174,16 @@ final class InstanceWatcher extends Follower {
       synchronized (this) {
         failing = false;
         unanswered = false;
-        synced = wanted == scope && !isPolled;
-        if (!synced) {
+        if (isPolled) {
+          synced = null;
           return;
         }
-        ready.complete(null);
+        synced = stream;
+        if (wanted == scope) {
+          ready.complete(null);
+        } else {
+          stream.end();
+        }
       }
       if (!nodes.list().contains(node)) {
         throw new IOException("the URL is no longer in the settings");

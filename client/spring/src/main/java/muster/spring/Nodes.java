@@ -18,6 +18,7 @@ import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.apache.hc.client5.http.classic.methods.HttpDelete;
 import org.apache.hc.client5.http.classic.methods.HttpGet;
 import org.apache.hc.client5.http.classic.methods.HttpPost;
 import org.apache.hc.client5.http.config.ConnectionConfig;
@@ -63,6 +64,10 @@ final class Nodes {
 
     HttpPost post(String target) {
       return authorized(new HttpPost(root + target));
+    }
+
+    HttpDelete delete(String target) {
+      return authorized(new HttpDelete(root + target));
     }
 
     private <T extends HttpRequest> T authorized(T request) {

@@ -11,7 +11,9 @@ import com.sun.net.httpserver.HttpServer;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import muster.spring.Nodes.Node;
@@ -107,6 +109,50 @@ class DiscoveryTest {
     assertThat(cursor(second)).isEqualTo("first");
     assertThat(orders()).containsExactly("a");
     assertThat(discovery.instances("a&b")).isEmpty();
+  }
+
+  private HttpExchange followOrdersInStream(String id) throws Exception {
+    discovery.follow("orders");
+    HttpExchange request = requests.take();
+    request.getResponseHeaders().add("Muster-Stream", id);
+    return respond(request, list("orders", "a") + synced(true, false, "first"));
+  }
+
+  @Test
+  void anyNumberOfNewNamesNeedsNoNewConnectionForTheStream() throws Exception {
+    HttpExchange stream = followOrdersInStream("0");
+    Set<InetSocketAddress> connections = new HashSet<>(Set.of(stream.getRemoteAddress()));
+    for (int number = 1; number <= 10; number++) {
+      discovery.follow("name" + number);
+      try (HttpExchange end = requests.take()) {
+        assertThat(end.getRequestMethod()).isEqualTo("DELETE");
+        assertThat(end.getRequestURI()).hasPath("/" + node(stream) + "/v1/watch/" + (number - 1));
+        connections.add(end.getRemoteAddress());
+        end.sendResponseHeaders(204, -1);
+      }
+      stream.close();
+      stream = requests.take();
+      assertThat(filter(stream)).contains("vip=NAME" + number);
+      connections.add(stream.getRemoteAddress());
+      stream.getResponseHeaders().add("Muster-Stream", "" + number);
+      respond(stream, synced(false, false, "next"));
+    }
+    assertThat(connections).hasSizeLessThan(6); // two, unless a request overtakes the return of a connection
+  }
+
+  /** 404 comes from another node behind a balancer, and 0 stands for no response. */
+  @ParameterizedTest
+  @ValueSource(ints = {204, 404, 405, 0})
+  void streamsThatDoNotEndWhenAskedAreClosed(int status) throws Exception {
+    final HttpExchange first = followOrdersInStream("7");
+    discovery.follow("billing");
+    HttpExchange end = requests.take();
+    if (status != 0) {
+      end.sendResponseHeaders(status, -1);
+    }
+    HttpExchange second = requests.take();
+    assertThat(filter(second)).isEqualTo("vip=BILLING&vip=ORDERS");
+    assertThat(node(second)).isEqualTo(node(first));
   }
 
   @Test
