@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"strconv"
+	"sync/atomic"
 	"time"
 )
 
@@ -33,7 +34,7 @@ func (c *Client) requestTimeout() time.Duration {
 // countedConn counts the bytes below TLS.
 type countedConn struct {
 	net.Conn
-	receivedAs  string
+	received    *atomic.Int64
 	readTimeout time.Duration // if it is not 0, each read gets this time anew, as in Java
 }
 
@@ -42,15 +43,18 @@ func (c countedConn) Read(buffer []byte) (int, error) {
 		c.SetDeadline(time.Now().Add(c.readTimeout))
 	}
 	count, err := c.Conn.Read(buffer)
-	tally.add(c.receivedAs, now(), float64(count))
+	c.received.Add(int64(count))
 	return count, err
 }
 
 func (c countedConn) Write(buffer []byte) (int, error) {
 	count, err := c.Conn.Write(buffer)
-	tally.add("sent_bytes", now(), float64(count))
+	byteCounts["sent_bytes"].Add(int64(count))
 	return count, err
 }
+
+// A change of an instance fits into this size.
+const readerBytes = 2048
 
 // An empty delta fits into this size. Longer bodies are skipped, unless the client has keepsBodies set.
 const shortBodyMax = 200
@@ -129,14 +133,14 @@ func (c *Client) connect(deadline time.Time) error {
 		return err
 	}
 	socket.SetDeadline(deadline)
-	counted := countedConn{Conn: socket, receivedAs: c.kind + "_bytes"}
+	counted := countedConn{Conn: socket, received: byteCounts[c.kind+"_bytes"]}
 	if c.kind == "eureka" {
 		counted.readTimeout = c.requestTimeout()
 	}
 	if c.conn = counted; !plan.Large {
 		c.conn, err = startTLS(counted)
 	}
-	c.reader = bufio.NewReaderSize(c.conn, 1024)
+	c.reader = bufio.NewReaderSize(c.conn, readerBytes)
 	return err
 }
 

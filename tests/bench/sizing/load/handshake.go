@@ -76,7 +76,7 @@ func newDirection(secret []byte) direction {
 }
 
 func startTLS(socket net.Conn) (net.Conn, error) {
-	conn := &RecordConn{Conn: socket, raw: bufio.NewReaderSize(socket, 1024)}
+	conn := &RecordConn{Conn: socket, raw: bufio.NewReaderSize(socket, readerBytes)}
 	if _, err := socket.Write(append([]byte{handshakeRecord, 3, 3}, withLength(clientHello)...)); err != nil {
 		return conn, err
 	}

@@ -2,7 +2,10 @@ package main
 
 import (
 	"errors"
+	"io"
 	"math/rand"
+	"net/http"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -51,6 +54,8 @@ func (w *Watcher) lookUp(place int, due time.Duration) {
 	sleepUntil(due)
 	client := newClient("watcher", place)
 	defer client.disconnect()
+	w.ender = newClient("watcher", place)
+	defer w.ender.disconnect()
 	w.headers = "Accept: text/event-stream\r\nMuster-Caller: " + strings.ToUpper(serviceName(serviceOf(place))) + "\r\n" +
 		javaHeaders
 	for count := 1; count <= len(w.services) && !w.stopped.Load(); count++ {
@@ -71,8 +76,32 @@ func (w *Watcher) lookUp(place int, due time.Duration) {
 		if w.listed != nil { // the application has ended first
 			tally.add("unanswered", due, -1)
 		}
-		client.disconnect()
 		due = now() + lookupPause
 		sleepUntil(due)
+		if count < len(w.services) && (w.stopped.Load() || !w.endStream(client)) {
+			client.disconnect()
+		}
 	}
+}
+
+// endStream asks the node over a second connection to end the stream, as the starter does. It returns whether the
+// stream's connection can be used again. The events that it skips come again, since the cursor stays.
+func (w *Watcher) endStream(client *Client) bool {
+	if w.open.id == "" {
+		return false
+	}
+	if w.ender.nodes[0] != client.nodes[0] {
+		w.ender.disconnect()
+		w.ender.nodes = slices.Clone(client.nodes)
+	}
+	response, err := w.ender.send("DELETE", "/v1/watch/"+w.open.id, javaHeaders, "")
+	if err != nil || response.status != http.StatusNoContent {
+		w.ender.disconnect()
+		return false
+	}
+	client.conn.SetDeadline(time.Now().Add(aliveEvery() + alivePatience))
+	if _, err = io.Copy(io.Discard, w.events); err == nil {
+		_, err = client.reader.Discard(len("\r\n")) // there are no trailers
+	}
+	return err == nil
 }

@@ -23,15 +23,17 @@ const (
 // more than the node that sent it, and each connection keeps the buffer of its largest read.
 type RecordConn struct {
 	net.Conn
-	raw     *bufio.Reader
-	in, out direction
-	plain   []byte // decrypted, and not yet read
+	raw        *bufio.Reader
+	in, out    direction
+	plain      []byte // decrypted, and not yet read
+	longRecord SharedBuffer
 }
 
 type direction struct {
 	cipher.AEAD
 	iv       []byte
 	sequence uint64
+	nonce    [12]byte
 }
 
 var skipBuffers = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, 128<<10) }}
@@ -44,7 +46,7 @@ func must[Value any](value Value, err error) Value {
 }
 
 func (d *direction) nextNonce() []byte {
-	nonce := binary.BigEndian.AppendUint64(d.iv[:4:4], binary.BigEndian.Uint64(d.iv[4:])^d.sequence)
+	nonce := binary.BigEndian.AppendUint64(append(d.nonce[:0], d.iv[:4]...), binary.BigEndian.Uint64(d.iv[4:])^d.sequence)
 	d.sequence++
 	return nonce
 }
@@ -71,13 +73,22 @@ func nextRecordSize(from *bufio.Reader) (int, error) {
 	return recordHeaderBytes + int(binary.BigEndian.Uint16(header[3:])), nil
 }
 
+// readRecord returns bytes that are valid until the next read.
 func (c *RecordConn) readRecord() (header, content []byte, err error) {
+	c.longRecord.release()
 	size, err := nextRecordSize(c.raw)
 	if err != nil {
 		return nil, nil, err
 	}
-	record := make([]byte, size)
-	_, err = io.ReadFull(c.raw, record)
+	record, err := c.raw.Peek(size)
+	if err == nil {
+		_, err = c.raw.Discard(size)
+	} else if err == bufio.ErrBufferFull {
+		long := c.longRecord.borrow()
+		long.Grow(size)
+		record = long.AvailableBuffer()[:size]
+		_, err = io.ReadFull(c.raw, record)
+	}
 	return record[:recordHeaderBytes], record[recordHeaderBytes:], err
 }
 

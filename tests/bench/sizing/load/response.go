@@ -14,6 +14,7 @@ type Response struct {
 	length  int
 	chunked bool
 	cookie  string
+	id      string // of a stream
 	refills bool   // the node may lack instances
 	body    []byte // nil if it was skipped
 	rest    *bufio.Reader
@@ -33,6 +34,8 @@ func readResponse(from *bufio.Reader) (Response, error) {
 			response.length, _ = numberAfter(value, "")
 		case "Transfer-Encoding":
 			response.chunked = true
+		case "Muster-Stream":
+			response.id = string(bytes.TrimSpace(value))
 		case "Muster-Refilling":
 			response.refills = true
 		case "Set-Cookie":

@@ -4,6 +4,7 @@ import (
 	"math"
 	"sort"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 )
@@ -24,6 +25,10 @@ type key struct {
 }
 
 var tally = Tally{counts: map[key]float64{}, delays: map[key][]time.Duration{}, unserved: map[int]bool{}}
+
+// byteCounts are those of the present phase. The tally would cost too much for each read.
+var byteCounts = map[string]*atomic.Int64{"sent_bytes": {}, "instance_bytes": {}, "watcher_bytes": {}, "eureka_bytes": {},
+	"check_bytes": {}}
 
 func phaseAt(at time.Duration) int { return sort.SearchFloat64s(plan.PhaseEnds, at.Seconds()) }
 
@@ -79,6 +84,9 @@ func (t *Tally) followPhases() {
 		at, before := seconds(phaseEnd), cpuSeconds()
 		sleepUntil(at)
 		t.add("cpu_s", at-time.Millisecond, cpuSeconds()-before)
+		for name, count := range byteCounts {
+			t.add(name, at-time.Millisecond, float64(count.Swap(0)))
+		}
 		t.Lock()
 		t.noteUnserved(at - time.Millisecond)
 		t.Unlock()

@@ -37,11 +37,15 @@ type Watcher struct {
 	lists    map[int]List
 	cursor   string
 	covered  []int // the services of the stream that sent the cursor; none if its node was refilling or isolated
+	longLine SharedBuffer
 	// The rest is for lookups.go.
 	headers string
 	awaited int          // the service whose first list is to come
 	listed  func() error // if it is set, it is called when a stream has sent its lists; an error ends the stream
 	conn    net.Conn
+	open    Response // of the last stream
+	events  *bufio.Reader
+	ender   *Client
 	stopped atomic.Bool
 }
 
@@ -147,9 +151,9 @@ func (w *Watcher) follow(client *Client, services []int) error {
 		tally.add("failed", now(), 1)
 		return fmt.Errorf("status %d", response.status)
 	}
-	isolated := false
-	for reader, event := bufio.NewReader(response.stream()), ""; ; {
-		line, err := reader.ReadBytes('\n')
+	w.open, w.events = response, bufio.NewReaderSize(response.stream(), readerBytes)
+	for isolated, event := false, ""; ; {
+		line, err := w.readLine()
 		if err != nil {
 			return err
 		}
@@ -178,6 +182,20 @@ func (w *Watcher) follow(client *Client, services []int) error {
 			}
 		}
 	}
+}
+
+// readLine returns a line that is valid until the next read. Only a long one is copied.
+func (w *Watcher) readLine() ([]byte, error) {
+	w.longLine.release()
+	line, err := w.events.ReadSlice('\n')
+	if err != bufio.ErrBufferFull {
+		return line, err
+	}
+	long := w.longLine.borrow()
+	for long.Write(line); err == bufio.ErrBufferFull; long.Write(line) {
+		line, err = w.events.ReadSlice('\n')
+	}
+	return long.Bytes(), err
 }
 
 func (w *Watcher) apply(event string, data []byte) {
