@@ -24,6 +24,9 @@ class Background {
                [result, finish = std::move(done)] { finish(std::move(*result)); });
   }
 
+  /// Whether a job would begin at once. False if that is not known.
+  virtual bool is_idle() const { return false; }
+
   /// Runs a job on the loop, for a caller that submit() has refused and that cannot wait. The job keeps to the memory
   /// limit as on the worker thread. Returns false if it has failed for lack of memory.
   [[nodiscard]] virtual bool run_on_loop(const std::function<void()>& job) {

@@ -181,7 +181,7 @@ void Reads::registry(const ExchangePtr& exchange) {
     respond_list(read, is_encoded ? ListResult{encoded} : result);
   };
   if (needs_newest) return list->read(state, prepare, done);
-  list->read_recent(state, prepare, done);
+  list->read_recent_off_loop(state, prepare, done);
 }
 
 void Reads::delta(const ExchangePtr& exchange) {

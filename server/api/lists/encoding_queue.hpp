@@ -56,6 +56,7 @@ class EncodingQueue {
   core::Monotonic now() const { return clock_(); }
   /// Returns whether the caller may encode the list on the loop, and counts it if so.
   bool take_loop_time(ListPriority priority, EncodingCost cost);
+  bool is_background_idle() const { return background_.is_idle(); }
   /// Calls Job::done before or after it returns, unless this object is destroyed first.
   void add(Job job);
 

@@ -72,6 +72,19 @@ void LiveList::read_recent(const ListState& state, const Prepare& prepare, Done 
   done(result);
 }
 
+void LiveList::read_recent_off_loop(const ListState& state, const Prepare& prepare, Done done) {
+  constexpr EncodingCost cost_of_handing_over = std::chrono::microseconds(50);
+  if (find(state)) return done({list_});
+  if (running_ && running_->state == state && running_->encoding.cost <= loop_cost_max)
+    return running_->readers.push_back(std::move(done));
+  Job job = job_for(state, prepare);
+  const bool is_cheap = job.encoding.cost > cost_of_handing_over && job.encoding.cost <= loop_cost_max;
+  if (!is_cheap || running_ || !queue_.is_background_idle())
+    return read_recent(state, [&] { return std::move(job.encoding); }, std::move(done));
+  job.readers.push_back(std::move(done));
+  start(std::move(job));
+}
+
 bool LiveList::try_read_recent(const Done& done) {
   const core::Monotonic now = queue_.now();
   if (running_ ? is_recent() : list_ && is_expensive_ && (now < due_for_pollers_ || now - state_at_ < harmless_age))

@@ -89,7 +89,11 @@ class LiveList : public std::enable_shared_from_this<LiveList> {
   /// For lists that a whole fleet polls: an expensive one is encoded once in a period, and readers get the last list
   /// meanwhile. They wait only if that is older than a period and an encoding.
   void read_recent(const ListState& state, const Prepare& prepare, Done done);
-  /// Does the same if the state would make no difference, for a state that is costly to find. Otherwise returns false.
+  /// Like read_recent(), but leaves even a cheap list to the background while that is idle. Its readers wait for it, so
+  /// they still get the newest state. This is for a list that each new client of a fleet reads.
+  void read_recent_off_loop(const ListState& state, const Prepare& prepare, Done done);
+  /// Does the same as read_recent() if the state would make no difference, for a state that is costly to find.
+  /// Otherwise returns false.
   bool try_read_recent(const Done& done);
 
   struct Followed {

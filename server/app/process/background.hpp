@@ -27,6 +27,7 @@ class Background final : public api::Background {
   Background(boost::asio::io_context& loop, Log& log, std::size_t jobs_max);
   ~Background() override;
 
+  bool is_idle() const override { return jobs() == 0; }
   bool run_on_loop(const std::function<void()>& job) override;
   void set_jobs_max(std::size_t jobs_max) { jobs_max_ = jobs_max; }
   /// Runs all jobs under an AllocationGuard, and calls `job_ended` on the loop after each. Call it before the first

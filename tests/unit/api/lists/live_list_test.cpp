@@ -21,6 +21,7 @@ struct Body : api::EncodedList {
 struct ManualBackground final : api::Background {
   std::deque<std::pair<std::function<void()>, std::function<void()>>> jobs;
   bool full = false;
+  bool is_idle() const override { return jobs.empty() && !full; }
   bool run(std::function<void()> job, std::function<void()> done) override {
     if (full) return false;
     jobs.emplace_back(std::move(job), std::move(done));
@@ -339,4 +340,34 @@ TEST_CASE("a full background refuses a list, unless that is essential") {
   bench.priority = api::ListPriority::essential;
   bench.read_newest();
   CHECK(bench.last().first == "body 1");
+}
+
+TEST_CASE("an idle background encodes a cheap list once, and its readers wait for the newest state") {
+  Bench bench;
+  const auto read = [&] {
+    bench.document->read_recent_off_loop({.numbers = {bench.revision}}, bench.prepare(1ms), bench.done);
+  };
+  using Answers = decltype(bench.answers);
+  for (; bench.revision <= 2; ++bench.revision) {
+    read();
+    read();
+    CHECK(bench.answers.empty());
+    bench.background.work_once();
+    CHECK(std::exchange(bench.answers, {}) == Answers(2, {"body " + std::to_string(bench.revision), 0}));
+  }
+  CHECK(bench.encodings == 2);
+
+  SECTION("a newer state does not wait for an older one") {
+    read();
+    ++bench.revision;
+    read();
+    CHECK(bench.answers == Answers{{"body 4", 0}});
+    bench.background.work_once();
+    CHECK(bench.answers == Answers(2, {"body 4", 0}));
+  }
+  SECTION("a busy background leaves it to the loop") {
+    bench.background.full = true;
+    read();
+    CHECK(bench.answers == Answers{{"body 3", 0}});
+  }
 }
