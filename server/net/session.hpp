@@ -277,19 +277,21 @@ class Session final : public api::Responder,
   void abandon();
   std::unique_ptr<ByteStream> leave();
 
-  /// Lends `stream_` and `writer_` to a worker, which calls `step`. Then the loop calls `rest` with the result, unless
-  /// the session was closed meanwhile. Until then, the loop may use only the stream's descriptor.
-  template <typename Step, typename Rest>
-  void lend(Step step, Rest rest) {
+  /// Lends `stream_` and `writer_` to a worker, which calls `step`. Then the loop calls `then` with the result, unless
+  /// the session was closed meanwhile. Until then, the loop may use only the stream's descriptor. `then` must leave
+  /// requests to the poller, since continuations take no turns.
+  template <typename Step, typename Then>
+  void lend(Step step, Then then) {
     loan_ = Loan::running;
-    server_->workers.run([self = SessionPtr(this), step, rest]() mutable -> Workers::Rest {
-      return [self = std::move(self), result = step(), rest] {  // only the loop may count references
+    server_->workers.run([self = SessionPtr(this), step, then]() mutable -> Workers::Continuation {
+      return [self = std::move(self), result = step(), then] {  // only the loop may count references
         const Loan loan = self->end_loan();
-        if (self->is_open()) rest(result);
-        if (loan == Loan::missed_event && self->is_open()) self->on_ready({});
+        if (self->is_open()) then(result);
+        if (loan == Loan::missed_event && self->is_open()) self->ask_for_event();
       };
     });
   }
+  void ask_for_event() { poller_->report_again(stream_->descriptor(), *this); }
   Loan end_loan();
   bool is_lent() const { return loan_ != Loan::none; }
 

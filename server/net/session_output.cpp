@@ -41,12 +41,11 @@ void Session::respond(api::Response&& response, bool streamed) {
     const std::size_t bytes = writer_.body() ? writer_.body_bytes() : 0;
     return (bytes <= short_body_bytes ? server_->short_throttle : server_->long_throttle)->add(*this, bytes);
   }
+  if (writer_.body()) return write_and_go_on();
   // Handlers and the kernel's sending evict each other from the processor's caches, so each runs for many in a row.
-  if (poller_->is_in_shared_turn() && !writer_.body())
-    return poller_->at_end_of_turn([self] {
-      if (self->is_open()) self->write_and_go_on();
-    });
-  write_and_go_on();
+  poller_->at_end_of_turn([self] {
+    if (self->is_open()) self->write_and_go_on();
+  });
 }
 
 void Session::write_and_go_on() {
@@ -183,7 +182,10 @@ void Session::write_response() {
   const std::size_t before = writer_.written();
   const bool is_long = writer_.body() && writer_.body_bytes() >= before + lent_bytes_min;
   if (!is_long || !server_->workers.has_room()) return after_write(before, writer_.write(*stream_));
-  if (phase_ != Phase::writing) write_later();
+  if (phase_ != Phase::writing) {
+    enter(Phase::writing);
+    writing_since_ = server_->clock.now();
+  }
   lend([this] { return writer_.write(*stream_); },
        [this, before](ResponseWriter::Progress progress) {
          after_write(before, progress);
@@ -199,10 +201,12 @@ void Session::after_write(std::size_t written_before, ResponseWriter::Progress p
       return finish_response();
     case ResponseWriter::Progress::blocked:
       if (phase_ != Phase::writing) return write_later();
+      if (!unsent_ && writer_.body()) keep_unsent();  // a worker has made the first attempt
       if (reads_too_slowly()) return cut_as_too_slow();
       if (has_advanced) enter(Phase::writing);
       return;
     case ResponseWriter::Progress::broken:
+      ended_ = true;
       return close();
   }
 }

@@ -59,8 +59,15 @@ void Session::on_turn() {
   }
   auto& tls = static_cast<TlsStream&>(*stream_);
   if (port_->service) tls.offer_http2();
-  if (!server_->workers.has_room()) return after_handshake_step(tls.handshake());
-  lend([&tls] { return tls.handshake(); }, [this](const TlsStream::Step& step) { after_handshake_step(step); });
+  if (!server_->workers.has_room()) {
+    after_handshake_step(tls.handshake());
+    return read_input();
+  }
+  lend([&tls] { return tls.handshake(); },
+       [this](const TlsStream::Step& step) {
+         after_handshake_step(step);
+         if (phase_ == Phase::idle) ask_for_event();  // the first request may have come with the handshake's end
+       });
 }
 
 void Session::after_handshake_step(const TlsStream::Step& step) {
@@ -80,8 +87,7 @@ void Session::after_handshake_step(const TlsStream::Step& step) {
       connection().certificate_names = tls.client_names();
       certificate_expiry_ = tls.certificate_expiry();
       readable_ = true;
-      enter(Phase::idle);
-      return read_input();
+      return enter(Phase::idle);
   }
 }
 

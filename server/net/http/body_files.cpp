@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <memory>
 #include <utility>
 
 #include "server/net/io/descriptors.hpp"
@@ -17,41 +16,22 @@ namespace {
 
 /// A smaller body gains nothing.
 constexpr std::size_t filed_bytes_min = std::size_t{64} << 10;
-constexpr std::size_t fill_step_bytes = std::size_t{2} << 20;  // a huge page
+constexpr std::size_t fill_step_bytes = std::size_t{2} << 20;
 constexpr std::size_t filed_bodies_max = 4;
 /// Making a file copies the body, so a body that is read only once or twice gets none.
 constexpr std::size_t reads_for_a_file = 3;
-/// Huge pages save a fifth of each read, but take as long to make as about fifty reads save.
-constexpr std::size_t reads_for_huge_pages = 100;
-
-/// Asks for one huge page for this step of the file. Without it, the file has small pages, and works all the same.
-void use_huge_page(int file, std::size_t offset) {
-  constexpr int collapse = 25;  // MADV_COLLAPSE of Linux 6.1, which older headers lack
-  std::size_t room = 2 * fill_step_bytes;
-  void* const reserved = ::mmap(nullptr, room, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-  if (reserved == MAP_FAILED) return;
-  void* page = reserved;
-  std::align(fill_step_bytes, fill_step_bytes, page, room);
-  const auto begin = static_cast<off_t>(offset);
-  // The kernel needs the file to reach the end of the page, and to have some content in it.
-  if (::pwrite(file, "", 1, begin + static_cast<off_t>(fill_step_bytes) - 1) == 1 &&
-      ::mmap(page, fill_step_bytes, PROT_READ, MAP_SHARED | MAP_FIXED, file, begin) != MAP_FAILED)
-    ::madvise(page, fill_step_bytes, collapse);
-  ::munmap(reserved, 2 * fill_step_bytes);
-}
 
 }  // namespace
 
-std::shared_ptr<BodyFile> BodyFile::create(std::size_t size, Pages pages) {
+std::shared_ptr<BodyFile> BodyFile::create(std::size_t size) {
   const int descriptor = ::memfd_create("body", MFD_CLOEXEC);
   if (descriptor < 0) return nullptr;
-  auto file = std::make_shared<BodyFile>(descriptor, size, pages);
+  auto file = std::make_shared<BodyFile>(descriptor, size);
   return is_among_last_descriptors(descriptor) ? nullptr : file;
 }
 
 bool BodyFile::fill(std::span<const api::SharedBytes> body) {
   const std::size_t step_end = std::min(filled_ + fill_step_bytes, size_);
-  if (pages_ == Pages::huge && step_end - filled_ == fill_step_bytes) use_huge_page(descriptor_, filled_);
   std::size_t part_begin = 0;
   for (const api::SharedBytes& part : body) {
     if (filled_ == step_end) break;
@@ -103,8 +83,6 @@ std::weak_ptr<const BodyFile> BodyFiles::find(const api::Response& response, std
   Body& body = recent_.front();
   body.was_read = true;
   if (++body.reads == reads_for_a_file && filed_bytes() + size <= bytes_max) body.file = BodyFile::create(size);
-  if (body.reads == reads_for_huge_pages && body.file && size >= fill_step_bytes)
-    body.file = BodyFile::create(size, BodyFile::Pages::huge);
   if (body.file && !body.file->fill(response.shared)) body.file.reset();
   return body.file && body.file->is_complete() ? body.file : nullptr;
 }

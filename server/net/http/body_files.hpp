@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
@@ -15,11 +14,9 @@ namespace muster::net {
 /// A copy of a body in a file in memory. The kernel sends its pages without copying them for each reader.
 class BodyFile {
  public:
-  enum class Pages : std::uint8_t { small, huge };
-
   /// Returns an empty file for a body of this size, or null if the system refuses.
-  static std::shared_ptr<BodyFile> create(std::size_t size, Pages pages = Pages::small);
-  BodyFile(int descriptor, std::size_t size, Pages pages) : descriptor_(descriptor), size_(size), pages_(pages) {}
+  static std::shared_ptr<BodyFile> create(std::size_t size);
+  BodyFile(int descriptor, std::size_t size) : descriptor_(descriptor), size_(size) {}
   ~BodyFile();
   BodyFile(const BodyFile&) = delete;
   BodyFile& operator=(const BodyFile&) = delete;
@@ -34,7 +31,6 @@ class BodyFile {
  private:
   const int descriptor_;
   const std::size_t size_;
-  const Pages pages_;
   std::size_t filled_ = 0;
 };
 

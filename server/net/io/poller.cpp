@@ -23,6 +23,13 @@ int make_set() {
   return set;
 }
 
+bool watch_socket(int set, int operation, int descriptor, Poller::Watched& watched) {
+  epoll_event event{};
+  event.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET;
+  event.data.ptr = &watched;
+  return ::epoll_ctl(set, operation, descriptor, &event) == 0;
+}
+
 }  // namespace
 
 Poller::Poller(boost::asio::io_context& loop, std::shared_ptr<Precedence> precedence, Work work)
@@ -38,10 +45,11 @@ void Poller::stop() {
 }
 
 bool Poller::add(int descriptor, Watched& watched) {
-  epoll_event event{};
-  event.events = EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET;
-  event.data.ptr = &watched;
-  return ::epoll_ctl(set_.native_handle(), EPOLL_CTL_ADD, descriptor, &event) == 0;
+  return watch_socket(set_.native_handle(), EPOLL_CTL_ADD, descriptor, watched);
+}
+
+void Poller::report_again(int descriptor, Watched& watched) {
+  watch_socket(set_.native_handle(), EPOLL_CTL_MOD, descriptor, watched);
 }
 
 void Poller::remove(int descriptor, Watched& watched) {

@@ -52,10 +52,12 @@ class Poller : public std::enable_shared_from_this<Poller> {
   /// Call it before closing the descriptor; on_ready() may call it too. `watched` is not notified afterwards.
   void remove(int descriptor, Watched& watched);
 
-  /// Whether the poller is notifying several sockets in a row.
-  bool is_in_shared_turn() const { return is_in_shared_turn_; }
-  /// Only in a shared turn, which lasts about a millisecond at most.
-  void at_end_of_turn(std::move_only_function<void()> action) { at_end_.push_back(std::move(action)); }
+  /// Makes the poller notify `watched` once more, in its turn, if the socket can be read or written.
+  void report_again(int descriptor, Watched& watched);
+  /// While the poller notifies several sockets in a row, calls `action` after the last. Otherwise calls it at once.
+  void at_end_of_turn(std::move_only_function<void()> action) {
+    is_in_shared_turn_ ? at_end_.push_back(std::move(action)) : action();
+  }
 
   /// Call it each tick. Returns whether ready sockets wait too long for their notification.
   bool check(const CoarseClock& clock);

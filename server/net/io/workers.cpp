@@ -14,21 +14,22 @@ void Workers::start(std::size_t threads) {
 void Workers::stop() {
   if (threads_) threads_->join();
   steps_max_ = 0;
-  rests_ = std::make_shared<std::list<Rest>>();
+  continuations_ = std::make_shared<std::list<Continuation>>();
 }
 
 void Workers::run(Step step) {
-  const auto place = rests_->emplace(rests_->end());
-  boost::asio::post(*threads_, [&loop = loop_, weak = std::weak_ptr(rests_), place, work = std::move(step)]() mutable {
-    *place = work();
-    boost::asio::post(loop, [weak, place] {
-      const auto rests = weak.lock();
-      if (!rests) return;
-      Rest rest = std::move(*place);
-      rests->erase(place);
-      rest();
-    });
-  });
+  const auto place = continuations_->emplace(continuations_->end());
+  boost::asio::post(*threads_,
+                    [&loop = loop_, weak = std::weak_ptr(continuations_), place, work = std::move(step)]() mutable {
+                      *place = work();
+                      boost::asio::post(loop, [weak, place] {
+                        const auto continuations = weak.lock();
+                        if (!continuations) return;
+                        Continuation continuation = std::move(*place);
+                        continuations->erase(place);
+                        continuation();
+                      });
+                    });
 }
 
 }  // namespace muster::net

@@ -16,9 +16,9 @@ namespace muster::net {
 class Workers {
  public:
   /// Runs on the loop after a step.
-  using Rest = std::move_only_function<void()>;
+  using Continuation = std::move_only_function<void()>;
   /// Runs on a worker, and must not throw.
-  using Step = std::move_only_function<Rest()>;
+  using Step = std::move_only_function<Continuation()>;
 
   static constexpr std::size_t steps_per_thread = 16;
 
@@ -26,10 +26,10 @@ class Workers {
 
   /// Call it at most once. Without threads, there is never room.
   void start(std::size_t threads);
-  /// Waits for all steps, and drops the rests that have not run.
+  /// Waits for all steps, and drops the continuations that have not run.
   void stop();
 
-  bool has_room() const { return rests_->size() < steps_max_; }
+  bool has_room() const { return continuations_->size() < steps_max_; }
   /// Requires room.
   void run(Step step);
 
@@ -37,7 +37,7 @@ class Workers {
   boost::asio::io_context& loop_;
   std::size_t steps_max_ = 0;
   /// One for each unfinished step, whose worker fills it. A posted call sees by this pointer whether it was dropped.
-  std::shared_ptr<std::list<Rest>> rests_ = std::make_shared<std::list<Rest>>();
+  std::shared_ptr<std::list<Continuation>> continuations_ = std::make_shared<std::list<Continuation>>();
   std::optional<boost::asio::thread_pool> threads_;
 };
 

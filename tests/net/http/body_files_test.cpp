@@ -38,8 +38,7 @@ TEST_CASE("a large body is copied into its file in steps, and sent from there on
   const api::Response response = large_response_in_parts(GENERATE(300'001U, 5'000'000U));
   BodyFiles files;
   CHECK_FALSE(file_after_reads(files, response, 5));
-  REQUIRE(file_after_reads(files, response, 1));
-  const auto file = file_after_reads(files, response, GENERATE(1, 200));  // by then, it has huge pages
+  const auto file = file_after_reads(files, response, 1);
   REQUIRE(file);
 
   std::array<int, 2> ends{};

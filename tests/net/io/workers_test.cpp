@@ -17,7 +17,7 @@
 
 namespace muster::test {
 
-TEST_CASE("workers take a limited number of steps, whose rests run on the loop") {
+TEST_CASE("workers take a limited number of steps, whose continuations run on the loop") {
   const std::size_t threads = GENERATE(0U, 1U, 3U);
   boost::asio::io_context loop{1};
   net::Workers workers(loop);
@@ -25,7 +25,7 @@ TEST_CASE("workers take a limited number of steps, whose rests run on the loop")
   const std::thread::id of_loop = std::this_thread::get_id();
   std::size_t begun = 0, ended = 0;
   for (; workers.has_room(); ++begun)
-    workers.run([&]() -> net::Workers::Rest {
+    workers.run([&]() -> net::Workers::Continuation {
       return [&, of_step = std::this_thread::get_id()] {
         CHECK(of_step != of_loop);
         CHECK(std::this_thread::get_id() == of_loop);
@@ -38,12 +38,12 @@ TEST_CASE("workers take a limited number of steps, whose rests run on the loop")
   CHECK(workers.has_room() == (threads > 0));
 }
 
-TEST_CASE("workers that stop release what their steps hold, and run no rest") {
+TEST_CASE("workers that stop release what their steps hold, and run no continuation") {
   boost::asio::io_context loop{1};
   net::Workers workers(loop);
   workers.start(1);
   const auto held = std::make_shared<int>(0);
-  workers.run([held]() -> net::Workers::Rest { return [held] { ++*held; }; });
+  workers.run([held]() -> net::Workers::Continuation { return [held] { ++*held; }; });
   workers.stop();
   CHECK(held.use_count() == 1);
   loop.run();
@@ -64,6 +64,19 @@ TEST_CASE("large bodies arrive whole and in order, also when there are more than
     CHECK(client.reply().status == 201);
     CHECK((client.reply().body == expected));
   }
+}
+
+TEST_CASE("bodies that workers write at once do not count as unsent") {
+  net::Limits limits;
+  limits.unsent_bytes = 1;
+  ToyServer server(limits);
+  std::vector<Client> clients;
+  for (int i = 0; i < 16; ++i) clients.emplace_back(server.port(), 1 << 20);
+  for (int round = 0; round < 10; ++round) {
+    for (Client& client : clients) client.send(request("GET", "/own?66000"));
+    for (Client& client : clients) CHECK(client.reply().body.size() == 66'000);
+  }
+  CHECK(server.stats().cut_for_space == 0);
 }
 
 TEST_CASE("connections that end during large bodies leave nothing behind") {
