@@ -14,7 +14,7 @@ class Background {
  public:
   virtual ~Background() = default;
 
-  /// Runs `job` on a worker thread, then `done` on the caller's loop. `done` gets a std::optional with the result of
+  /// Runs `job` on another thread, then `done` on the caller's loop. `done` gets a std::optional with the result of
   /// the job. It is empty if the job has thrown, mostly for lack of memory; the error is logged. Jobs run one at a
   /// time, in the order given. Returns false if too many jobs are waiting. Then neither function is called.
   template <class Job, class Done>
@@ -28,7 +28,7 @@ class Background {
   virtual bool is_idle() const { return false; }
 
   /// Runs a job on the loop, for a caller that submit() has refused and that cannot wait. The job keeps to the memory
-  /// limit as on the worker thread. Returns false if it has failed for lack of memory.
+  /// limit as in the background. Returns false if it has failed for lack of memory.
   [[nodiscard]] virtual bool run_on_loop(const std::function<void()>& job) {
     try {
       job();

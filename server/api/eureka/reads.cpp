@@ -171,7 +171,9 @@ void Reads::registry(const ExchangePtr& exchange) {
   const ListState state{.numbers = {presentations_, view->revision, view->size}};
   const auto prepare = [=] {
     const auto encode = [=](const ListPtr&) { return encode_registry(*view, form, presentation, its_tag); };
-    return slowed_if_overloaded({cost_of_runs(view->segments, form), encode}, reach);
+    // While a fleet starts, nearly every reader finds a changed segment.
+    return slowed_if_overloaded(
+        {.cost = cost_of_runs(view->segments, form), .encode = encode, .prefers_background = true}, reach);
   };
   // A refusal would cost py-eureka-client its list. So if the background is busy, the loop encodes what has changed.
   const auto done = [this, read, prepare](const ListResult& result) {
@@ -181,7 +183,7 @@ void Reads::registry(const ExchangePtr& exchange) {
     respond_list(read, is_encoded ? ListResult{encoded} : result);
   };
   if (needs_newest) return list->read(state, prepare, done);
-  list->read_recent_off_loop(state, prepare, done);
+  list->read_recent(state, prepare, done);
 }
 
 void Reads::delta(const ExchangePtr& exchange) {

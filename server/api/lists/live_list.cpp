@@ -57,9 +57,12 @@ bool LiveList::is_recent() const {
 
 void LiveList::read_recent(const ListState& state, const Prepare& prepare, Done done) {
   if (find(state)) return done({list_});
+  if (running_ && running_->spares_loop && running_->state == state)
+    return running_->readers.push_back(std::move(done));
   Job job = job_for(state, prepare);
-  if (encode_on_loop(job)) return done({list_});
-  if (!is_recent()) {
+  job.spares_loop = may_spare_loop(job.encoding);
+  if (!job.spares_loop && encode_on_loop(job)) return done({list_});
+  if (job.spares_loop || !is_recent()) {
     if (running_) return running_->readers.push_back(std::move(done));
     job.readers.push_back(std::move(done));
     return start(std::move(job));
@@ -70,19 +73,6 @@ void LiveList::read_recent(const ListState& state, const Prepare& prepare, Done 
   const ListResult result = last();
   if (!running_ && (job.state_at >= due_for_pollers_ || catches_up)) start(std::move(job));
   done(result);
-}
-
-void LiveList::read_recent_off_loop(const ListState& state, const Prepare& prepare, Done done) {
-  constexpr EncodingCost cost_of_handing_over = std::chrono::microseconds(50);
-  if (find(state)) return done({list_});
-  if (running_ && running_->state == state && running_->encoding.cost <= loop_cost_max)
-    return running_->readers.push_back(std::move(done));
-  Job job = job_for(state, prepare);
-  const bool is_cheap = job.encoding.cost > cost_of_handing_over && job.encoding.cost <= loop_cost_max;
-  if (!is_cheap || running_ || !queue_.is_background_idle())
-    return read_recent(state, [&] { return std::move(job.encoding); }, std::move(done));
-  job.readers.push_back(std::move(done));
-  start(std::move(job));
 }
 
 bool LiveList::try_read_recent(const Done& done) {
@@ -109,6 +99,12 @@ LiveList::Followed LiveList::follow(const ListState& state, const Prepare& prepa
   return {state_at_ >= since ? list_ : nullptr, running_ ? core::Monotonic::max() : due_for_watchers_, state_};
 }
 
+bool LiveList::may_spare_loop(const Encoding& encoding) const {
+  constexpr EncodingCost cost_of_handing_over = std::chrono::microseconds(50);
+  return encoding.prefers_background && encoding.cost > cost_of_handing_over && encoding.cost <= loop_cost_max &&
+         !running_ && queue_.is_background_idle();
+}
+
 bool LiveList::encode_on_loop(const Job& job) {
   if (!queue_.take_loop_time(job.encoding.priority, job.encoding.cost)) return false;
   take(job, job.encoding.encode(list_), /*is_expensive=*/false);
@@ -117,9 +113,9 @@ bool LiveList::encode_on_loop(const Job& job) {
 
 void LiveList::start(Job job) {
   const auto result = std::make_shared<ListPtr>();
+  auto encoder = job.spares_loop ? job.encoding.encode : std::exchange(job.encoding.encode, nullptr);
   EncodingQueue::Job queued{
-      job.encoding.priority,
-      [result, encode = std::exchange(job.encoding.encode, nullptr), earlier = list_] { *result = encode(earlier); },
+      job.encoding.priority, [result, encode = std::move(encoder), earlier = list_] { *result = encode(earlier); },
       [result, weak = weak_from_this(), began = queue_.now()](std::optional<std::chrono::nanoseconds> took) {
         if (const auto self = weak.lock()) self->finish(*result, took, began);
       }};
@@ -131,7 +127,11 @@ void LiveList::finish(const ListPtr& list, std::optional<std::chrono::nanosecond
   const Job job = *std::exchange(running_, std::nullopt);
   ListResult result{.list = nullptr, .was_refused = !took};
   due_for_watchers_ = queue_.now() + pause_after_failure;
-  if (list && took) {
+  if (job.spares_loop) {
+    // The background gives up sooner than the loop when memory is short.
+    if (!list_ || job.number > number_) take(job, list ? list : job.encoding.encode(list_), /*is_expensive=*/false);
+    result = {list_};
+  } else if (list && took) {
     // Meanwhile the loop may have encoded a newer state, if that was cheap.
     if (!list_ || job.number > number_) take(job, list, /*is_expensive=*/true);
     plan_next(job, *took, began);

@@ -37,12 +37,14 @@ struct Encoding {
   /// Runs on any thread. It gets the last list, or null, and may reuse its parts: see SegmentParts.
   std::function<ListPtr(const ListPtr& last)> encode;
   ListPriority priority = ListPriority::whole;
-  /// The three following members are for LiveList::read_recent().
+  /// The four following members are for LiveList::read_recent().
   std::chrono::milliseconds period_min{100};
   /// The period is this many times the processor time. A higher factor than the usual one counts up to half a second.
   int period_factor = 5;
   /// An encoding that had to wait shows that the node is busy. The period then grows by up to this time.
   std::chrono::milliseconds backoff_max{0};
+  /// An idle background also encodes it if it is cheap. Its readers wait, so they get what the loop would give them.
+  bool prefers_background = false;
   bool is_kept = true;  ///< false if `encode` stores the result in a view
 };
 
@@ -89,11 +91,7 @@ class LiveList : public std::enable_shared_from_this<LiveList> {
   /// For lists that a whole fleet polls: an expensive one is encoded once in a period, and readers get the last list
   /// meanwhile. They wait only if that is older than a period and an encoding.
   void read_recent(const ListState& state, const Prepare& prepare, Done done);
-  /// Like read_recent(), but leaves even a cheap list to the background while that is idle. Its readers wait for it, so
-  /// they still get the newest state. This is for a list that each new client of a fleet reads.
-  void read_recent_off_loop(const ListState& state, const Prepare& prepare, Done done);
-  /// Does the same as read_recent() if the state would make no difference, for a state that is costly to find.
-  /// Otherwise returns false.
+  /// Does the same if the state would make no difference, for a state that is costly to find. Otherwise returns false.
   bool try_read_recent(const Done& done);
 
   struct Followed {
@@ -116,9 +114,11 @@ class LiveList : public std::enable_shared_from_this<LiveList> {
     core::Monotonic state_at{0};
     std::uint64_t number = 0;  ///< a higher one has a newer state
     std::vector<Done> readers = {};
+    bool spares_loop = false;  ///< see Encoding::prefers_background
   };
 
   Job job_for(const ListState& state, const Prepare& prepare) { return {state, prepare(), queue_.now(), ++jobs_}; }
+  bool may_spare_loop(const Encoding& encoding) const;
   bool encode_on_loop(const Job& job);
   void start(Job job);
   void finish(const ListPtr& list, std::optional<std::chrono::nanoseconds> took, core::Monotonic began);

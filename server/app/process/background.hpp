@@ -19,7 +19,7 @@ namespace muster::app {
 /// Follows the name of what a job was to do, in the message for a job that has thrown.
 inline constexpr const char* job_failure_text = "the node ran out of memory, or met a bug that its log names";
 
-/// A worker thread that runs jobs in order. It has a lower priority, so that encoding does not delay heartbeats on a
+/// A thread that runs jobs in order. It has a lower priority, so that encoding does not delay heartbeats on a
 /// busy machine. Call submit() on the loop only. `done` is called there too.
 class Background final : public api::Background {
  public:
@@ -55,7 +55,7 @@ class Background final : public api::Background {
   std::size_t jobs_max_;  // used on the loop
   AllocationGuard::HasRoom has_room_;
   std::function<void()> job_ended_;
-  bool lacked_memory_ = false;  // used by the worker
+  bool lacked_memory_ = false;  // used by the thread
   std::mutex mutex_;
   std::condition_variable changed_;
   std::deque<Item> waiting_;  // guarded by mutex_

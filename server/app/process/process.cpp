@@ -17,7 +17,7 @@
 namespace muster::app {
 namespace {
 
-/// One arena for the loop, and one for the background worker. The other threads allocate little.
+/// One arena for the loop, and one for the background. Workers allocate mostly small blocks, which need no lock.
 constexpr int arenas = 2;
 
 std::size_t resident_bytes(bool with_files = true) {

@@ -50,6 +50,7 @@ struct Bench {
   int period_factor = 5;
   std::chrono::milliseconds backoff_max{0};
   api::ListPriority priority = api::ListPriority::whole;
+  bool prefers_background = false;
   std::uint64_t revision = 1;
   int encodings = 0;
   int estimates = 0;
@@ -71,7 +72,8 @@ struct Bench {
                            .encode = encode,
                            .priority = priority,
                            .period_factor = period_factor,
-                           .backoff_max = backoff_max};
+                           .backoff_max = backoff_max,
+                           .prefers_background = prefers_background};
     };
   }
   void read(api::EncodingCost cost) { document->read_recent({.numbers = {revision}}, prepare(cost), done); }
@@ -344,9 +346,8 @@ TEST_CASE("a full background refuses a list, unless that is essential") {
 
 TEST_CASE("an idle background encodes a cheap list once, and its readers wait for the newest state") {
   Bench bench;
-  const auto read = [&] {
-    bench.document->read_recent_off_loop({.numbers = {bench.revision}}, bench.prepare(1ms), bench.done);
-  };
+  bench.prefers_background = true;
+  const auto read = [&] { bench.document->read_recent({.numbers = {bench.revision}}, bench.prepare(1ms), bench.done); };
   using Answers = decltype(bench.answers);
   for (; bench.revision <= 2; ++bench.revision) {
     read();
@@ -364,6 +365,15 @@ TEST_CASE("an idle background encodes a cheap list once, and its readers wait fo
     CHECK(bench.answers == Answers{{"body 4", 0}});
     bench.background.work_once();
     CHECK(bench.answers == Answers(2, {"body 4", 0}));
+  }
+  SECTION("it is not kept for readers of a later state") {
+    CHECK_FALSE(bench.document->try_read_recent(bench.done));
+  }
+  SECTION("the loop makes up for a job that has failed") {
+    read();
+    bench.background.jobs.front().first = [] { throw std::bad_alloc(); };
+    bench.background.work_once();
+    CHECK(bench.answers == Answers{{"body 3", 0}});
   }
   SECTION("a busy background leaves it to the loop") {
     bench.background.full = true;
