@@ -8,7 +8,6 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.zip.GZIPInputStream;
 import muster.spring.Nodes.Node;
@@ -24,8 +23,7 @@ record EurekaApi(Nodes nodes, Node node, boolean acceptsIsolated) {
   static final int ISOLATED_STATUS = 502;
 
   private static final int INSISTENT_ATTEMPTS = 3;
-  private static final RequestConfig LIMITS =
-      RequestConfig.custom().setResponseTimeout(5, TimeUnit.SECONDS).setProtocolUpgradeEnabled(false).build();
+  private static final RequestConfig LIMITS = Nodes.limits(5_000).build();
   /** Servers and proxies differ in what they make of other characters in a path. */
   private static final Pattern PLAIN = Pattern.compile("\\w[\\w.:@-]*");
 

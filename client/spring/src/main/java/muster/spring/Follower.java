@@ -15,7 +15,6 @@ import muster.spring.Nodes.Node;
 import org.apache.commons.logging.Log;
 import org.apache.commons.logging.LogFactory;
 import org.apache.hc.client5.http.classic.methods.HttpGet;
-import org.apache.hc.client5.http.config.RequestConfig;
 import org.apache.hc.core5.http.ClassicHttpResponse;
 
 /**
@@ -144,8 +143,7 @@ abstract class Follower {
 
   /** Returns a response with the status 200 or 304. It fails if the node is silent for too long. */
   final ClassicHttpResponse open(HttpGet next) throws IOException {
-    next.setConfig(RequestConfig.custom().setResponseTimeout(SILENCE_MS, TimeUnit.MILLISECONDS)
-        .setProtocolUpgradeEnabled(false).build());
+    next.setConfig(Nodes.limits(SILENCE_MS).build());
     request = next;
     if (closed) {
       cancel();

@@ -22,6 +22,7 @@ import org.apache.hc.client5.http.classic.methods.HttpDelete;
 import org.apache.hc.client5.http.classic.methods.HttpGet;
 import org.apache.hc.client5.http.classic.methods.HttpPost;
 import org.apache.hc.client5.http.config.ConnectionConfig;
+import org.apache.hc.client5.http.config.RequestConfig;
 import org.apache.hc.client5.http.impl.classic.CloseableHttpClient;
 import org.apache.hc.client5.http.impl.classic.HttpClients;
 import org.apache.hc.client5.http.impl.io.PoolingHttpClientConnectionManagerBuilder;
@@ -99,6 +100,12 @@ final class Nodes {
     this.tls = tls;
     boolean isNamed = StringUtils.hasText(ownName) && !ownName.equalsIgnoreCase(NAME_OF_UNNAMED);
     this.ownName = isNamed ? encode(ownName) : null;
+  }
+
+  /** The settings for a request whose node may be silent for this long. */
+  static RequestConfig.Builder limits(long silenceMs) {
+    return RequestConfig.custom().setResponseTimeout(Timeout.ofMilliseconds(silenceMs))
+        .setProtocolUpgradeEnabled(false);
   }
 
   /** Percent-encodes a text for a header or a path. */

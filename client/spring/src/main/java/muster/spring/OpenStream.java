@@ -17,9 +17,9 @@ import org.apache.hc.core5.http.HttpResponse;
  * new name, and a TLS handshake costs a node more than all the rest of that. Thread-safe.
  */
 final class OpenStream {
-  private static final long RESPONSE_MS = 1_000;
-  /** A proxy may hold the end of the stream back. */
-  private static final long END_MS = 250;
+  private static final RequestConfig LIMITS = Nodes.limits(1_000).build();
+  /** The request may hang, or a proxy may hold the end of the stream back. A first lookup waits meanwhile. */
+  private static final long END_MS = 500;
 
   private final Nodes nodes;
   private final Node node;
@@ -41,9 +41,15 @@ final class OpenStream {
     }
     if (id == null) {
       request.cancel();
-    } else {
-      Follower.threads("muster-stream-end").newThread(this::askNodeOrClose).start();
+      return;
     }
+    // Cancelling does nothing once the reader has reached the end, since the connection is then back in the pool.
+    CompletableFuture.delayedExecutor(END_MS, TimeUnit.MILLISECONDS, Runnable::run).execute(request::cancel);
+    Follower.threads("muster-stream-end").newThread(() -> {
+      if (!askNode()) {
+        request.cancel();
+      }
+    }).start();
   }
 
   /** Whether the reader's exception comes from {@link #end}, and is no fault of the node. */
@@ -51,17 +57,10 @@ final class OpenStream {
     return isEnding.get() && !(failure instanceof SocketTimeoutException);
   }
 
-  /** Cancelling does nothing once the reader has reached the end, since the connection is then back in the pool. */
-  private void askNodeOrClose() {
-    CompletableFuture.delayedExecutor(askNode() ? END_MS : 0, TimeUnit.MILLISECONDS, Runnable::run)
-        .execute(request::cancel);
-  }
-
   private boolean askNode() {
     try {
       HttpDelete end = node.delete("/v1/watch/" + Nodes.encode(id.getValue()));
-      end.setConfig(RequestConfig.custom().setResponseTimeout(RESPONSE_MS, TimeUnit.MILLISECONDS)
-          .setProtocolUpgradeEnabled(false).build());
+      end.setConfig(LIMITS);
       return nodes.http().execute(end, response -> response.getCode() == 204);
     } catch (IOException | RuntimeException failure) {
       return false;

@@ -22,8 +22,8 @@ import org.apache.hc.core5.http.io.entity.StringEntity;
  */
 final class Reporter implements CallListener, AutoCloseable {
   private static final Log LOG = LogFactory.getLog(Reporter.class);
-  private static final RequestConfig LIMITS = RequestConfig.custom().setConnectionRequestTimeout(2, TimeUnit.SECONDS)
-      .setResponseTimeout(2, TimeUnit.SECONDS).setProtocolUpgradeEnabled(false).build();
+  private static final RequestConfig LIMITS =
+      Nodes.limits(2_000).setConnectionRequestTimeout(2, TimeUnit.SECONDS).build();
 
   private final Nodes nodes;
   private final Supplier<Node> node;
