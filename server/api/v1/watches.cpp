@@ -84,13 +84,18 @@ bool WatchStream::may_be_old() {
   return all_.isolated_ || lacking_;
 }
 
-bool WatchStream::is_up_to_date() {
-  return synced_ && progress_.revision == all_.registry_.core().revision() && isolated_ == may_be_old();
+/// Whether the last event `synced` still holds.
+bool WatchStream::is_synced() {
+  return synced_ && isolated_ == may_be_old();
 }
 
-/// Whether the client lacks nothing, although other services may have changed. It costs far less than an empty part.
-bool WatchStream::is_idle() {
-  return synced_ && isolated_ == may_be_old() && std::ranges::all_of(group_->topics, [this](const WatchTopic* topic) {
+bool WatchStream::is_up_to_date() {
+  return progress_.revision == all_.registry_.core().revision() && is_synced();
+}
+
+/// Other services may have changed. To ask this costs far less than an empty part.
+bool WatchStream::lacks_nothing() {
+  return is_synced() && std::ranges::all_of(group_->topics, [this](const WatchTopic* topic) {
            return topic->kind != WatchTopic::Kind::all && topic->changed <= progress_.whole;
          });
 }
@@ -123,7 +128,7 @@ void WatchStream::serve() {
 
 /// Sends what is due. Returns false if some of it has to wait, and will wake this stream.
 bool WatchStream::advance(core::Monotonic now) {
-  if (now < cursor_due_ && is_idle()) {
+  if (now < cursor_due_ && lacks_nothing()) {
     const std::uint64_t revision = all_.registry_.core().revision();
     progress_ = {revision, revision};
     if (now < sign_of_life_) return true;
@@ -180,13 +185,16 @@ void WatchStream::on_writable() {
 }
 
 void WatchStream::on_client_gone() {
-  all_.streams_.erase(auto(id_));
+  destroy();
 }
 
-/// Destroys this object.
 void WatchStream::end() {
   stream_->finish();
-  on_client_gone();
+  destroy();
+}
+
+void WatchStream::destroy() {
+  all_.streams_.erase(auto(id_));
 }
 
 /// Sends the last cursor, and ends the stream. The clients wait for different times, so that they do not all connect to
@@ -236,10 +244,10 @@ void Watches::open(const ExchangePtr& exchange) {
   while (streams_.contains(id)) ++id;
   WatchStream& stream = streams_.try_emplace(id, *this, id, exchange->request, std::move(query)).first->second;
   if (!stream.updates().admit()) {
-    streams_.erase(id);
+    stream.destroy();
     return ask_to_return(*exchange, busy_problem());
   }
-  if (!stream.open(*exchange->responder, warning)) return stream.on_client_gone();
+  if (!stream.open(*exchange->responder, warning)) return stream.destroy();
   hub_.schedule.wake(stream);
 }
 

@@ -48,13 +48,15 @@ class WatchStream final : public Waiter, public LongRequest {
 
   WatchUpdates& updates() const { return *static_cast<WatchUpdates*>(group_->updates.get()); }
   bool may_be_old();
+  bool is_synced();
   bool is_up_to_date();
-  bool is_idle();
+  bool lacks_nothing();
   WatchPartPtr next_part();
   bool write(std::shared_ptr<const void> owner, std::span<const std::string_view> pieces);
   void send(const WatchPartPtr& part);
   bool advance(core::Monotonic now);
   void end();
+  void destroy();
 
   Watches& all_;
   const std::uint64_t id_;

@@ -116,19 +116,25 @@ std::string Cgroup::own_folder(const std::string& groups) const {
   return mount_point_;
 }
 
+/// The own group, and those above it.
+std::vector<std::string> Cgroup::folders(const std::string& groups) const {
+  std::vector<std::string> out{own_folder(groups)};
+  while (out.back().size() > mount_point_.size()) out.push_back(out.back().substr(0, out.back().rfind('/')));
+  return out;
+}
+
 std::size_t Cgroup::whole_cores(const std::string& root) {
   const Cgroup cpu(root, "cpu");
   std::size_t cores = SIZE_MAX;
   if (cpu.mount_point_.empty()) return cores;
-  for (std::string folder = cpu.own_folder(read_kernel_file(root + "/proc/self/cgroup").text);;
-       folder.resize(folder.rfind('/'))) {
+  for (const std::string& folder : cpu.folders(read_kernel_file(root + "/proc/self/cgroup").text)) {
     const auto text = [&](const char* name) { return read_kernel_file(folder + name).text; };
     std::istringstream limit(cpu.is_version_1_ ? text("/cpu.cfs_quota_us") + text("/cpu.cfs_period_us")
                                                : text("/cpu.max"));
     if (std::int64_t quota = 0, period = 0; limit >> quota >> period && quota > 0 && period > 0)  // not `max` or -1
       cores = std::min(cores, static_cast<std::size_t>(quota / period));
-    if (folder.size() <= cpu.mount_point_.size()) return cores;
   }
+  return cores;
 }
 
 CgroupReading Cgroup::read() const {
@@ -145,13 +151,14 @@ CgroupReading Cgroup::read_groups() const {
   CgroupReading out;
   if (is_outside_namespace(mounted_group_))
     out.problem = mount_point_ + " is of another cgroup namespace, so the node cannot find its own group there";
-  for (std::string folder = own_folder(groups);; folder.resize(folder.rfind('/'))) {
+  for (const std::string& folder : folders(groups)) {
     const CgroupReading group = is_version_1_ ? read_group_of_version_1(folder) : read_group_of_version_2(folder);
     if (out.problem.empty()) out.problem = group.problem;
     if (group.use.room() <= out.use.room()) out.use = group.use;
     const bool has_no_limit_above = is_version_1_ && group.problem.empty() && group.use.limit == 0;
-    if (has_no_limit_above || folder.size() <= mount_point_.size()) return out;
+    if (has_no_limit_above) break;
   }
+  return out;
 }
 
 }  // namespace muster::app

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 namespace muster::app {
 
@@ -21,7 +22,7 @@ struct CgroupReading {
   std::string problem = {};  ///< why some limit is unknown; empty if all were read
 };
 
-/// Reads the memory limit of the control group of this process, in version 1 or 2. If groups are nested, the kernel
+/// Reads the limits of the control group of this process, in version 1 or 2. If groups are nested, the kernel
 /// enforces all their limits, so the least room counts. Safe on any thread.
 class Cgroup {
  public:
@@ -39,6 +40,7 @@ class Cgroup {
 
   CgroupReading read_groups() const;
   std::string own_folder(const std::string& groups) const;
+  std::vector<std::string> folders(const std::string& groups) const;
 
   std::string root_;
   std::string controller_;
