@@ -22,8 +22,8 @@ API = runpy.run_path(str(ROOT / "proto" / "v1" / "reference.py"))
 CLI = runpy.run_path(str(ROOT / "client" / "cli" / "reference.py"))
 ALL_ROLES = ("read", "register", "operate")
 ROLE_SETS = ((), ("read",), ("register",), ("operate",), ("read", "operate"), ALL_ROLES)
-# These examples succeed only after a failure, which a healthy node reports like this.
-NEED_A_FAILURE = {"releaseHoldOfAll": 404, "releaseHold": 404, "retireService": 409}
+# These examples succeed only after a failure, or with the id of an open stream. Otherwise a node responds like this.
+NEED_A_FAILURE = {"releaseHoldOfAll": 404, "releaseHold": 404, "retireService": 409, "endWatch": 404}
 
 
 class Pages(unittest.TestCase):
