@@ -56,8 +56,9 @@ TEST_CASE("large bodies arrive whole and in order, also when there are more than
   ToyServer server;
   std::vector<Client> clients;
   const std::string large = request("GET", "/big?" + std::to_string(size));
+  const std::string three = large + request("GET", "/status?201") + large;
   for (std::size_t i = 0; i < 5 * net::Workers::steps_per_thread; ++i)
-    clients.emplace_back(server.port(), i % 2 == 0 ? 0 : 16'384).send(large + request("GET", "/status?201") + large);
+    clients.emplace_back(server.port(), i % 2 == 0 ? 0 : 16'384).send(three);
   const std::string expected = big_body(size);
   for (Client& client : clients) {
     CHECK((client.reply().body == expected));
@@ -71,7 +72,7 @@ TEST_CASE("bodies that workers write at once do not count as unsent") {
   limits.unsent_bytes = 1;
   ToyServer server(limits);
   std::vector<Client> clients;
-  for (int i = 0; i < 16; ++i) clients.emplace_back(server.port(), 1 << 20);
+  while (clients.size() < 16) clients.emplace_back(server.port(), 1 << 20);
   for (int round = 0; round < 10; ++round) {
     for (Client& client : clients) client.send(request("GET", "/own?66000"));
     for (Client& client : clients) CHECK(client.reply().body.size() == 66'000);
