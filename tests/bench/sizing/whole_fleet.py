@@ -43,6 +43,12 @@ USUAL_CHURN = 0.1
 SIZE_MIN, SPRING_SIZE_MIN = 1_000, 200
 SPARE_FILES = 1_000  # for the probes of the nodes
 METRICS_PERIOD_S = 5
+NODE_IDLE_S = 120
+
+
+def idle_connections(size, options):
+    """The starter ends its streams over a second connection, which then stays open until the node's idle time-out."""
+    return math.ceil(size * min(1, NODE_IDLE_S / options.start)) if options.watch_only else 0
 
 
 def plan_for(size, options):
@@ -52,9 +58,10 @@ def plan_for(size, options):
                        "StartSeconds": 60}
     if options.spring:
         # An application that waits for a slow node may open a second connection.
+        files = 1.25 * size + idle_connections(size, options)
         return plan | {"Spring": True, "Connections": size, "Services": size // 20,
                        "WatchOnly": options.watch_only, "Watchers": size if options.watch_only else size // 3,
-                       "StartSeconds": options.start, "Shards": math.ceil(1.25 * size / files_for_connections())}
+                       "StartSeconds": options.start, "Shards": math.ceil(files / files_for_connections())}
     return plan | {"Connections": size // 20, "Services": size // 100, "Watchers": size // 50,
                    "EurekaClients": size // 200, "EagerEurekaClients": size // 10_000}
 
@@ -64,7 +71,8 @@ def files_needed(size, options):
     plan = plan_for(size, options)
     if not options.spring:
         return max(plan["Connections"], plan["Watchers"])
-    return ((1 if options.watch_only else 2) * plan["Connections"] + plan["Watchers"]) // (options.nodes - 1)
+    kept = (1 if options.watch_only else 2) * plan["Connections"] + plan["Watchers"]
+    return max(kept // (options.nodes - 1), (kept + idle_connections(size, options)) // options.nodes)
 
 
 def files_for_connections():

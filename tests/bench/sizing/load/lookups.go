@@ -16,7 +16,9 @@ const (
 	lookupPause = 200 * time.Millisecond
 	// How long the starter lets a first call wait for its list.
 	lookupWaitMax = 10 * time.Second
-	javaHeaders   = "Connection: keep-alive\r\nUser-Agent: Apache-HttpClient/5.5 (Java/17.0.15)\r\n"
+	// After this time, a node closes the connection over which the streams were ended.
+	nodeIdleTimeout = 120 * time.Second
+	javaHeaders     = "Connection: keep-alive\r\nUser-Agent: Apache-HttpClient/5.5 (Java/17.0.15)\r\n"
 )
 
 var errNewName = errors.New("the application has looked up another service")
@@ -80,6 +82,9 @@ func (w *Watcher) lookUp(place int, due time.Duration) {
 		sleepUntil(due)
 		if count < len(w.services) && (w.stopped.Load() || !w.endStream(client)) {
 			client.disconnect()
+		}
+		if conn := w.ender.conn; conn != nil && count == len(w.services)-1 {
+			time.AfterFunc(nodeIdleTimeout, func() { conn.Close() })
 		}
 	}
 }
