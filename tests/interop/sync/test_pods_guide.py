@@ -30,7 +30,7 @@ kubectl -n shop annotate service web-canary muster/tags=canary,v2 muster/weight=
 kubectl -n shop label service web-canary muster/name=web.shop muster/import=true
 """
 LOAD_BALANCER = "kubectl -n shop label service web muster/address=load-balancer"
-SKIPPED = "it has no port htpp, which the label muster/port names; the ports to choose from are 8080 (http)"
+WRONG_PORT = "it has no port htpp, which the label muster/port names; the ports to choose from are 8080 (http)"
 ACCOUNT = """
 kubectl -n shop create serviceaccount muster-sync
 kubectl -n shop create role muster-sync --verb list,watch --resource endpointslices,services
@@ -113,7 +113,7 @@ class Guide(PodsTest):
         self.shell(LOAD_BALANCER)
         self.expect(self.muster, "web.shop", "203.0.113.1:8080")
         self.shell("kubectl -n shop label service web muster/address- muster/port=htpp")
-        self.expect_output(sync, SKIPPED + "\n")
+        self.expect_output(sync, WRONG_PORT + "\n")
         self.shell("kubectl -n shop label service web muster/port-")
 
     def without_the_chart(self):
