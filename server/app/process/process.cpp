@@ -66,7 +66,7 @@ void reserve_descriptors(std::size_t count) {
 }
 
 std::size_t worker_threads(std::size_t cores_max) {
-  constexpr std::size_t threads_max = 4;  // the loop cannot keep more of them busy
+  constexpr std::size_t threads_max = 4;  // an estimate of how many the one loop can keep busy
   cpu_set_t cores;
   // The call fails on a machine with more cores than the set has room for.
   const int count = ::sched_getaffinity(0, sizeof cores, &cores) == 0 ? CPU_COUNT(&cores) : CPU_SETSIZE;
