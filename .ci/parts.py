@@ -30,7 +30,7 @@ PROBES = ("server/net/checks/",)
 REPLICATION = ("server/app/cluster/", "server/app/registry/", "server/net/peers/", "proto/peer/")
 STARTER = ("client/spring/", "tests/interop/spring/")
 SPRING_BALANCER = ("client/spring/balancer/", "client/spring/pom.xml", "tests/interop/spring_balancer/")
-INTEROP_PACKAGES = "tests/interop/requirements.txt"  # pytest, PyYAML and ZooKeeper's client
+INTEROP_PACKAGES = "tests/interop/requirements.txt"  # PyYAML and ZooKeeper's client
 SYNC = ("client/sync/", "tests/interop/sync/")
 MANUAL = ("README.md", "docs/*.md", "docs/*/*.md")
 FUNCTIONAL = ("tests/functional/", "tests/compatibility/", "tests/interop/transcripts/", "tests/interop/intended.json",
@@ -172,8 +172,6 @@ REAL_PROGRAMS = [
                      "client/PLAIN-HTTP.md"), reads=MANUAL),
     interop("own-tests", (*NATIVE, "tests/interop/own_tests/", "docs/guides/testing-your-application.md",
                           "deploy/image/", "tests/functional/repository/test_tutorial.py", INTEROP_PACKAGES)),
-    interop("alert-routes", ("tests/interop/alert_routes.py", "deploy/monitoring/alerts.yml",
-                             "tests/functional/repository/test_tutorial.py")),
     interop("install", (*LIBRARIES, "tests/interop/install", "docs/clients/*.md"), *release, reads=("LICENSE",),
             stage=Stage.WHOLE),
     interop("starter-all", (*STARTER, *EUREKA), reads=("client/testdata/", "docs/clients/*.md")),

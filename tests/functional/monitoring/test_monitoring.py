@@ -280,6 +280,10 @@ class Files(unittest.TestCase):
             self.assertIn(anchor, anchors(page))
             self.assertIn(f"`{rule.split()[0]}`", sections[anchor])
 
+    def test_each_alert_has_one_of_the_two_severities_that_users_route_by(self):
+        for rule in RULES.split("- alert: ")[1:]:
+            self.assertRegex(rule, r"labels: \{severity: (critical|warning)\}")
+
     def test_the_panels_use_the_chosen_data_source_and_do_not_overlap(self):
         panels = DASHBOARD["panels"]
         self.assertEqual(len({panel["id"] for panel in panels}), len(panels))

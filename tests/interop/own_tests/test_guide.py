@@ -1,10 +1,9 @@
 """Goal: the examples of docs/guides/testing-your-application.md work when they are copied.
-Method: takes the commands and files from the page, and runs them with bash and JUnit; pytest runs pytest_project/. The
-environment has a wrong MUSTER_CONFIG, which must not reach the nodes of the fixtures. The node of the compose file runs
-as a process, with the image's scripts. JAVA_LIBRARIES is the folder with the libraries of pom.xml."""
+Method: takes the commands and files from the page, and runs them with bash and JUnit. The environment has a wrong
+MUSTER_CONFIG, which must not reach the node of the fixture. The node of the compose file runs as a process, with the
+image's scripts. JAVA_LIBRARIES is the folder with the libraries of pom.xml."""
 import os
 import re
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -39,8 +38,7 @@ def portless(text):
 class Guide(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.environment = {"PATH": f"{Path(musterd.binary()).resolve().parent}:{os.environ['PATH']}",
-                            "PYTHONPATH": str(ROOT / "client/python"), "PYTHONDONTWRITEBYTECODE": "1"}
+        self.environment = {"PATH": f"{Path(musterd.binary()).resolve().parent}:{os.environ['PATH']}"}
 
     def run_here(self, *command):
         done = subprocess.run(command, cwd=self.folder, env=self.environment, capture_output=True, text=True,
@@ -62,11 +60,6 @@ class Guide(unittest.TestCase):
         node = self.enterContext(musterd.Daemon(*(word for flag, _ in rows for word in flag.split())))
         for _, logged in rows:
             node.wait_for_log(re.sub(r"\d+", r"[1-9]\\d+", logged))
-
-    def test_pytest(self):
-        shutil.copytree(Path(__file__).with_name("pytest_project"), self.folder, dirs_exist_ok=True)
-        self.environment["MUSTER_CONFIG"] = "missing.toml"
-        self.assertRegex(self.run_here("pytest", "-q", "orders.py"), r"(?m)^1 passed in ")
 
     def test_junit_and_spring(self):
         sources = dict(zip(("MusterNode.java", "ShopTest.java", "Shop.java"), (*blocks("java"), APPLICATION),
