@@ -9,7 +9,7 @@ from pathlib import Path
 from part import Part, with_needs
 
 # Runs write these files, so they are the input of no part.
-RESULTS = ("tests/linters/last_full_check.txt", ".ci/costs.txt")
+RESULTS = ("tests/linters/last_full_check.txt", ".ci/costs.txt", ".ci/passed.txt")
 NO_MARKDOWN = r"(?!.*\.md$)"
 
 

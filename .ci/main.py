@@ -5,8 +5,8 @@
   .ci/run PART...          these parts, and what they need. A name may be a pattern, such as 'nacos*'
   .ci/run all              every part, which takes hours. A release must pass it
 
-A failed part stops only those that need it. `--since` and `all` resume: they leave out each part that has passed with
-the inputs that it has now. Delete build/ci/passed to run those again.
+A failed part stops only those that need it. `--since`, `--release` and `all` resume: they leave out each part that has
+passed with the inputs that it has now. Delete build/ci/passed.txt to run those again.
 """
 import argparse
 import fnmatch
@@ -22,7 +22,7 @@ import checkout
 import costs
 import parts
 from job import PAUSE_S, Job, Processes
-from marks import Marks
+from marks import LOCAL, OF_RELEASE, Marks
 from part import Part, Stage, with_needs
 from report import Report, Verdict
 from schedule import Schedule
@@ -39,6 +39,8 @@ def read_arguments() -> argparse.Namespace:
     parser.add_argument("--since", metavar="COMMIT")
     parser.add_argument("--seed", metavar="N", default="", help="random tests start from seed N instead of 1")
     parser.add_argument("--plan", action="store_true", help="only print the parts, with their usual costs")
+    parser.add_argument("--release", action="store_true",
+                        help=f"note the passes in {OF_RELEASE} instead; commit it to resume on another machine")
     parser.add_argument("--record", action="store_true",
                         help="write the costs of this run to .ci/costs.txt; use it with empty caches")
     arguments = parser.parse_intermixed_args(["--help"] if sys.argv[1:] == ["help"] else None)
@@ -116,8 +118,8 @@ def run_parts(plan: dict[Part, costs.Cost], marks: Marks, report: Report) -> Non
 def main() -> int:
     arguments = read_arguments()
     chosen = choose(arguments.names, arguments.since)
-    marks = Marks(with_needs(chosen), arguments.seed)
-    resumes = arguments.since or "all" in arguments.names
+    marks = Marks(with_needs(chosen), arguments.seed, OF_RELEASE if arguments.release else LOCAL)
+    resumes = arguments.since or arguments.release or "all" in arguments.names
     earlier = {part: marks.earlier_pass(part) for part in chosen if resumes}
     usual = costs.read(costs.USUAL)
     # What a part needs always runs, since the result of a build or an installation may be gone.

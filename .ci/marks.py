@@ -6,27 +6,35 @@ import costs
 from costs import Cost
 from part import Part
 
-FOLDER = Path("build/ci/passed")
+LOCAL = Path("build/ci/passed.txt")
+OF_RELEASE = Path(".ci/passed.txt")  # it is committed, so that another machine can go on
 
 
 class Marks:
-    def __init__(self, parts: list[Part], seed: str) -> None:
-        self._seed = seed
+    def __init__(self, parts: list[Part], seed: str, file: Path) -> None:
+        """`file` gets a row of costs for each part that has passed, under the name PART.FINGERPRINT."""
+        self._seed, self._file = seed, file
         contents = checkout.Contents()
         self._fingerprints = {part: contents.fingerprint(part, seed) for part in parts}
 
     def earlier_pass(self, part: Part) -> Cost | None:
         """Returns what the part has cost, if it has passed with the inputs that it has now."""
-        return costs.read(self._file(part)).get(part.name) if self._file(part).exists() else None
+        return self._read().get(self._name(part))
 
     def forget(self, part: Part) -> None:
-        self._file(part).unlink(missing_ok=True)
+        self._write({name: cost for name, cost in self._read().items() if name.partition(".")[0] != part.name})
 
     def note_pass(self, part: Part, cost: Cost) -> None:
         """If an input has changed since the run began, nobody knows which state has passed, and nothing is noted."""
         if checkout.Contents().fingerprint(part, self._seed) == self._fingerprints[part]:
-            FOLDER.mkdir(parents=True, exist_ok=True)
-            costs.write(self._file(part), {part.name: cost})
+            self._write(self._read() | {self._name(part): cost})
 
-    def _file(self, part: Part) -> Path:
-        return FOLDER / f"{part.name}.{self._fingerprints[part]}"
+    def _name(self, part: Part) -> str:
+        return f"{part.name}.{self._fingerprints[part]}"
+
+    def _read(self) -> dict[str, Cost]:
+        return costs.read(self._file) if self._file.exists() else {}
+
+    def _write(self, rows: dict[str, Cost]) -> None:
+        self._file.parent.mkdir(parents=True, exist_ok=True)
+        costs.write(self._file, rows)

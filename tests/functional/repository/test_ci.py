@@ -265,6 +265,17 @@ class Runs(unittest.TestCase):
         done = self.ci("all")
         self.assertEqual((done.returncode, self.table(done)["helm"][0]), (0, "ok earlier"), done.stdout)
 
+    def test_the_run_of_a_release_resumes_in_another_clone(self):
+        self.ci("all")  # these passes stay in the build folder
+        self.assertEqual(self.calls("--release", "lint", "helm", "portable", STEP='[ "$1" != helm ]'),
+                         [":helm", ":lint", ":portable"])
+        self.commit()
+        self.git("clean", "-dffx")
+        self.assertEqual(self.calls("--release", "all"), [":build", ":helm", ":nacos", ":unit"])
+        self.write("deploy/helm/a", "new")
+        self.assertEqual(self.calls("--release", "all"), [":helm", ":lint"])
+        self.assertEqual(len(costs.read(self.root / ".ci/passed.txt")), 6)
+
     def test_a_part_runs_again_only_if_its_own_inputs_or_those_of_its_build_have_changed(self):
         self.ci("all")
         for path, again in (("deploy/helm/a", "helm"), ("tests/unit/a", "build unit"), ("server/README.md", ""),
