@@ -119,7 +119,6 @@ EVERY_COMMIT = [
     test("linters", "linters", reads=EVERYTHING, pace=Pace.COMPUTES, stage=Stage.WHOLE, lock="linters"),
     test("instructions", "instructions", quickstart, reads=("tests/bench/*.py", "tests/bench/instructions.json")),
     test("previous", "previous", cli, reads=RELEASES, lock=MANY_SUITES),
-    suite("upgrade", "upgrade --quick", cli, previous_daemon, reads=RELEASES),
     interop("clients", EUREKA),
     interop("nacos-quick", NACOS),
     interop("consul-quick", CONSUL),
@@ -127,7 +126,6 @@ EVERY_COMMIT = [
     # Maven downloads while it runs the starter's tests.
     Part("starter-unit", "tests/run interop starter-unit", (packages,), ("client/spring/",),
          ("client/testdata/", "tests/interop/run"), stage=Stage.WHOLE, lock="install"),
-    suite("sync-unit", "interop sync-unit", sync, reads=("tests/interop/run", "tests/interop/sync/needs.sh")),
 ]
 
 # ---------------------------------------------------------------------------------------------------------- the rest
@@ -200,6 +198,8 @@ REAL_PROGRAMS = [
     interop("consul-programs", (*CONSUL, *PROBES)),
     *(interop(f"consul-{name}", (*CONSUL, "docs/guides/migrating-from-consul.md")) for name in ("keys", "terraform")),
     interop("consul-import", (*SYNC, "tests/interop/consul/"), sync),
+    suite("sync-unit", "interop sync-unit", sync, subject=(*CPP_CLIENT, "client/sync/"),
+          reads=("tests/interop/run", "tests/interop/sync/needs.sh")),
     interop("sync-quick", (*SYNC, *NATIVE_API, "tests/compatibility/sync/"), sync, reads=RECORDINGS),
     interop("sync-regions", (*SYNC, *NATIVE_API), sync),
     interop("sync-etcd", SYNC, sync),
@@ -224,8 +224,8 @@ WHOLE_SYSTEM = [
                   "tests/functional/operation/endless")),
     test("previous-rest", "previous --rest", cli, subject=("tests/compatibility/previous/",), pace=Pace.ALONE,
          reads=RELEASES),
-    suite("upgrade-large", "upgrade", cli, previous_daemon, subject=("server/store/", "tests/compatibility/upgrade/"),
-          reads=RELEASES),
+    suite("upgrade", "upgrade", cli, previous_daemon, reads=RELEASES,
+          subject=("server/", "proto/", "config/", "tests/compatibility/upgrade/")),
     suite("later", "later", cli, pace=Pace.COMPUTES, reads=RELEASES,
           subject=("proto/model/", "server/app/events/", "server/api/v1/event_", "tests/compatibility/later/")),
     test("console", "console", cli, subject=("server/console/", "tests/console/", "docs/reference/ports.md"),

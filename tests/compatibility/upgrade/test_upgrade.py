@@ -100,9 +100,8 @@ class Upgrade(unittest.TestCase):
     def test_forward_and_back(self):
         self.roll(INSTANCES)
 
-    if not os.environ.get("UPGRADE_QUICK"):
-        def test_forward_and_back_with_ten_times_the_instances(self):
-            self.roll(10 * INSTANCES)
+    def test_forward_and_back_with_ten_times_the_instances(self):
+        self.roll(10 * INSTANCES)
 
     def with_data_of_the_first_release(self, *programs):
         """Returns a cluster whose first node has this data, with names that no later release accepts, and the keys of
