@@ -42,9 +42,7 @@ bool has_lost_override(const core::Record& record) {
   return record.override_ && !record.override_->value && record.override_->version == record.tombstone->cancelled;
 }
 
-/// Registers a checked instance as it was. It is drained until it is complete, and stays so if it was out of service.
-std::deque<core::Command> commands_to_restore(const core::Entry& ended, const core::Caller& caller,
-                                              core::WallMs now_ms) {
+std::deque<core::Command> commands_to_register(const core::Entry& ended, core::WallMs now_ms) {
   const core::Record& record = ended.record;
   const core::Key key = ended.key();
   std::deque<core::Command> out;
@@ -61,8 +59,18 @@ std::deque<core::Command> commands_to_restore(const core::Entry& ended, const co
     const core::CheckReport expiry{check.id, model::CheckState::failing, "TTL expired"};
     out.emplace_back(core::Renew{.key = key, .report = std::make_shared<const core::CheckReport>(expiry)});
   }
+  return out;
+}
+
+/// Registers a checked instance as it was, and drains it until it is complete. Only its own heartbeat shows that an
+/// instance with a lease still runs, so that one is just let in again. Both stay drained if they were out of service.
+std::deque<core::Command> commands_to_restore(const core::Entry& ended, const core::Caller& caller,
+                                              core::WallMs now_ms) {
+  const core::Key key = ended.key();
+  std::deque<core::Command> out{core::UndoCancel{key}};
+  if (core::is_checked(ended.record)) out = commands_to_register(ended, now_ms);
   core::SetOverride drain{.key = key, .even_if_absent = true};
-  if (has_lost_override(record)) {
+  if (has_lost_override(ended.record)) {
     drain.reason = "it was out of service when it was deregistered";
     drain.owner = core::default_owner(caller.name());
     out.emplace_front(std::move(drain));
@@ -115,11 +123,10 @@ void Deregistrations::list(const ExchangePtr& exchange) {
   exchange->respond(document_response(exchange->request, etag, std::move(body), json_type));
 }
 
-/// Only its own heartbeat shows that an instance with a lease still runs, so that one is not registered here.
 void Deregistrations::restore(const ExchangePtr& exchange) {
   if (const auto problem = refusal_of_plain_request(*exchange, registry_))
     return exchange->respond(problem_response(*problem));
-  if (const core::EntryPtr ended = registry_.core().restorable(exchange->key); ended && core::is_checked(ended->record))
+  if (const core::EntryPtr ended = registry_.core().restorable(exchange->key))
     return run_in_order(exchange, commands_to_restore(*ended, *exchange->request.caller, registry_.wall_ms()));
   run_in_order(exchange, {core::UndoCancel{exchange->key}});
 }

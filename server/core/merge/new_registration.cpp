@@ -1,12 +1,31 @@
 #include "server/core/merge/new_registration.hpp"
 
+#include <memory>
+#include <utility>
+
 #include "server/core/base/rules.hpp"
 #include "server/core/encoding/dated_writes.hpp"
 #include "server/core/merge/check_parts.hpp"
 #include "server/core/merge/inheritance.hpp"
 #include "server/core/merge/patches.hpp"
+#include "server/core/values/replacement.hpp"
 
 namespace muster::core {
+namespace {
+
+/// Requests the patches of `ended` again, since merge() drops all that are older than its cancel.
+void repeat_patches(Record& record, const Record& ended) {
+  if (!ended.metadata_overrides) return;
+  const Version& version = record.registration->version;
+  MetadataOverrides entries = record.metadata_overrides ? *record.metadata_overrides : MetadataOverrides{};
+  for (const auto& [key, patch] : *ended.metadata_overrides)
+    if (find_patch(ended, key) != nullptr) entries.try_emplace(key, version, patch.value);
+  if (entries.empty()) return;
+  record.metadata_overrides = std::make_shared<const MetadataOverrides>(std::move(entries));
+  log_patches(record, version, /*heritable=*/false);
+}
+
+}  // namespace
 
 void settle_status_override(Draft& record, const Record& before, const Register& command, const std::string& by) {
   // The node that ended the instance may not have known this override.
@@ -43,6 +62,7 @@ void begin_new_life(Draft& record, const Record& before, const Register& command
   if (!record.superseded) return;
   drop_ended_metadata(record);
   keep_ends_of_drains(record, before, record.registration->version);
+  if (replacement_of(before, fenced(before)) == Replacement::restored) repeat_patches(record, before);
   if (command.inheritance && !is_live(before)) inherit(record, before, *command.inheritance);
 }
 

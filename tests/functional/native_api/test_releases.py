@@ -164,6 +164,20 @@ class EveryReader(unittest.TestCase):
         consul.put("agent/check/pass/service:silent")
         self.assertEqual([self.node.get(one).json()["status"] for one in instances], ["UP", "UP"])
 
+    def test_a_running_instance_is_restored_with_its_weight_and_stays_out_of_service(self):
+        instance = path("mail", "m1")
+        register(self.node, "mail", "m1", incarnation=1000, address="127.1.0.1")
+        self.apis.set_weight("mail", "127.1.0.1", 7)
+        self.assertEqual(self.node.put("/eureka/apps/MAIL/m1/status?value=OUT_OF_SERVICE").status, 200)
+        self.assertEqual(self.node.delete(instance).status, 204)
+        self.assertEqual(self.node.put(instance + "/restore").status, 204)
+        invited = self.node.put(instance + "/renew?incarnation=1000").json()["next_incarnation"]
+        register(self.node, "mail", "m1", incarnation=invited, address="127.1.0.1")
+        after = self.node.get(instance).json()
+        self.assertEqual((after["metadata"].get("weight"), after["status"]), ("7", "OUT_OF_SERVICE"))
+        self.node.delete(instance + "/drain")
+        self.assertEqual(self.node.get(instance).json()["status"], "UP")
+
     def test_a_checked_instance_is_restored_with_its_patches(self):
         self.apis.consul.register("db", Address="127.1.0.1", Port=80, Check={"TTL": "1h", "Status": "passing"})
         self.apis.nacos("POST", "instance", serviceName="queue", ip="127.1.0.2", port=80, ephemeral="false")

@@ -1,7 +1,9 @@
 #include <catch2/catch.hpp>
 
 #include <optional>
+#include <string>
 
+#include "server/core/values/record.hpp"
 #include "tests/sim/cluster/fleet.hpp"
 
 // Goal: for an hour, a process that another caller has deregistered can be let back in, and no other.
@@ -49,6 +51,36 @@ TEST_CASE_METHOD(RestoreFleet, "restore: the process returns by itself, and is n
   CHECK(listed_by_all("o1"));
   ask(1, cancel("o1"));
   CHECK(heartbeat(invited.next_incarnation).replacement == core::Replacement::cancelled);
+}
+
+TEST_CASE_METHOD(RestoreFleet, "restore: the process keeps an operator's metadata, but the next life does not") {
+  const auto all_have_weight = [this](const std::optional<std::string>& weight) {
+    for (const std::size_t node : cluster.members()) {
+      const core::EntryPtr entry = ask(node, core::ReadInstance{key("o1")}).state.entry;
+      REQUIRE(entry);
+      CHECK(core::patched_value(entry->record, "weight") == weight);
+      CHECK(core::find_patch(entry->record, "undone") == nullptr);
+    }
+  };
+  start(first);
+  ask(1, core::PatchMetadata{key("o1"), {{"weight", "0"}, {"undone", "yes"}}});
+  ask(1, core::UndoMetadata{key("o1"), {"undone"}});
+  ask(1, cancel("o1"));
+  cluster.run_for(GENERATE(as<Time>(), 1s, 58min));
+  REQUIRE(restores());
+  const core::Incarnation returned = heartbeat(first).next_incarnation;
+  start(returned);
+  all_have_weight("0");
+
+  SECTION("after a cancel") {
+    ask(1, cancel("o1"));
+  }
+  SECTION("after an eviction") {
+    cluster.run_for(20min);
+  }
+  REQUIRE(listed_by_none("o1"));
+  start(returned + 100);
+  all_have_weight(std::nullopt);
 }
 
 TEST_CASE_METHOD(RestoreFleet, "restore: there is nothing to undo") {
