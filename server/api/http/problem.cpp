@@ -30,7 +30,8 @@ std::string without_cut_password(std::string text) {
 
 }  // namespace
 
-std::string masked_detail(std::string_view detail) {
+std::string masked_detail(std::string_view detail, unsigned status) {
+  if (status == 403) return std::string(detail);  // it may name a role such as register:shop@@pay, but no password
   constexpr std::size_t none = std::string_view::npos;
   std::string out;
   for (std::size_t at = detail.find('@'); at != none; at = detail.find('@')) {
@@ -57,7 +58,8 @@ Response problem_response(const Problem& problem) {
   muster::v1::JsonWriter out(response.text);
   out.open_object();
   out.text("type", problem.type.empty() ? "about:blank" : std::string("urn:muster:problem:").append(problem.type));
-  out.text("title", problem.title).count("status", problem.status).text("detail", masked_detail(problem.detail));
+  out.text("title", problem.title).count("status", problem.status);
+  out.text("detail", masked_detail(problem.detail, problem.status));
   if (!problem.field.empty()) out.text("field", problem.field);
   if (!problem.in.empty()) out.text("in", problem.in);
   if (!problem.limit.empty()) out.text("limit", problem.limit);

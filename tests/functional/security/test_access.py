@@ -45,6 +45,14 @@ class Attacks(SecuredTest):
         self.assertEqual(self.expect(200, "GET", INSTANCE, token=stolen).json()["status"], "UP")
         self.audited(event="refused", reason="missing_role", identity="dashboard")
 
+    def test_a_refusal_names_the_role_for_a_service_of_nacos_in_full(self):
+        token = self.credentials.token("shop", "register:shop-*")
+        self.start()
+        problem = self.expect(403, "PUT", "/v1/services/shop-dev@@g@@pay/instances/a", token=token).json()
+        self.assertIn("lacks the role register:shop-dev@@g@@pay.", problem["detail"])
+        refusal = self.expect(403, "DELETE", "/eureka/apps/shop-dev@@g@@pay/a", token=token)
+        self.assertIn("shop-dev@@g@@pay", refusal.text.lower())
+
     def test_a_stolen_read_token_leaves_places_for_other_watchers(self):
         token, long_poll = self.credentials.token("thief", "read"), "/v1/services/orders?wait_ms=60000"
         node = self.start("[v1]\nwatchers_per_identity = 2\n")
