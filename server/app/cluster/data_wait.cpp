@@ -17,7 +17,7 @@ std::string reason_to_wait_for(const std::vector<std::string>& peers) {
   std::string names;
   for (const std::string& address : peers) names.append(names.empty() ? "" : ", ").append(address);
   return "the node has started empty, and unreachable peers may have the only copy of the data: " + names +
-         ". If that is lost, run `muster stop-waiting`, or set cluster.wait_for_data = false";
+         ". If that is lost, run `muster stop-waiting` with this node's URL, or set cluster.wait_for_data = false";
 }
 
 }  // namespace
