@@ -88,8 +88,9 @@ class Restarts(CallerTest):
             self.assertEqual(self.caller.ask("rest", "orders"), "a")
         self.node.crash()
         self.node.restart(wipe=True)
-        register(self.node, "shop", B)
         with self.start(*settings, *GATEWAY):
+            # Not before the start, which can be slow: 40 s after a registration, the node calls its lists complete.
+            register(self.node, "shop", B)
             self.reaches("gateway", "shop", "b")
             self.reaches("gateway", "orders", "a")
             register(self.node, "orders", A, status="DOWN")

@@ -29,7 +29,7 @@ final class ServiceNames {
    */
   synchronized boolean accept(Collection<String> listed, boolean doubtful, long nowNs) {
     answered = true;
-    wasDoubtful = doubtful;
+    wasDoubtful |= doubtful;
     Set<String> present = new HashSet<>(listed);
     if (doubtful) {
       names.forEach(name -> preservedUntilNs.putIfAbsent(name, nowNs + PRESERVE_NS));
@@ -43,7 +43,7 @@ final class ServiceNames {
     return names != before;
   }
 
-  /** Adds the names from disk, unless a node that has its data was quicker. */
+  /** Adds the names from disk, unless nodes were quicker, and all of them had their data. */
   synchronized void restore(List<String> stored, long nowNs) {
     if (answered && !wasDoubtful) {
       return;

@@ -30,4 +30,12 @@ class ServiceNamesTest {
     names.accept(List.of("new"), false, 1);
     assertThat(names.list()).containsExactly("lost", "new");
   }
+
+  @Test
+  void filesStillCountAfterTheSecondListOfRefillingNodes() {
+    names.accept(List.of(), true, 0);
+    names.accept(List.of("new"), false, 1);
+    names.restore(List.of("lost"), 2);
+    assertThat(names.list()).containsExactly("lost", "new");
+  }
 }
