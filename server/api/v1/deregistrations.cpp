@@ -15,6 +15,7 @@
 #include "server/api/v1/problems.hpp"
 #include "server/core/encoding/author.hpp"
 #include "server/core/encoding/default_owners.hpp"
+#include "server/core/encoding/fields.hpp"
 #include "server/core/encoding/maintenance.hpp"
 #include "server/core/values/write_times.hpp"
 
@@ -36,10 +37,9 @@ void write_deregistration(muster::v1::JsonWriter& out, const core::Entry& entry)
   out.boolean("checked", core::is_checked(record)).close_object();
 }
 
-/// Whether it had a status or a maintenance, which end with a deregistration. Drains stay by themselves.
+/// Whether a status or a maintenance kept calls away. These end with a deregistration, while drains stay by themselves.
 bool has_lost_override(const core::Record& record) {
-  if (core::Maintenance::of(record)) return true;
-  return record.override_ && !record.override_->value && record.override_->version == record.tombstone->cancelled;
+  return core::Maintenance::of(record) || core::field::was_out.in(record).version > core::end_of_last_life(record);
 }
 
 std::deque<core::Command> commands_to_register(const core::Entry& ended, core::WallMs now_ms) {

@@ -86,6 +86,9 @@ inline constexpr Field<Incarnation> barred{"barred"};  ///< the latest that may 
 inline constexpr Field<Incarnation> left{"left"};      ///< the last that has left, if it is below a cancelled one
 inline constexpr Field<> restored{"restored"};         ///< an operator has undone the cancel before it
 
+/// A cancel has ended an override that kept calls away, and has given this field its version. A restore needs to know.
+inline constexpr Field<> was_out{"was_out"};
+
 // When the current status was first set. Setting it again keeps that time. See values/write_times.hpp.
 inline constexpr Field<WallMs> reported_since{"since.reported"}, overridden_since{"since.override"};
 inline constexpr Field<SharedTimes> times{"times"};

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/core/encoding/dated_writes.hpp"
+#include "server/core/encoding/fields.hpp"
 #include "server/core/values/replacement.hpp"
 #include "server/core/values/status_rules.hpp"
 
@@ -68,10 +69,12 @@ bool Lifecycle::undo_cancel(Slot& slot) {
 void Lifecycle::end_and_settle_override(Slot& slot, Record record, const Tombstone& tombstone) {
   const bool full =
       overrides_.orphaned().size() >= settings_.limits.orphaned_overrides || !budget_.has_room_for_orphans();
+  const bool was_out = unowned_value(slot.entry->record).value_or(Status::up) != Status::up;
   record = records_.edited(std::move(record), [&](Draft& ended) {
     if (override_value(ended) && (full || has_status_override(ended) || is_ended_by_request(ended, *ended.override_)))
       ended.end_override(tombstone.version());
     if (full) ended.end_owned_drains_before(tombstone.version());
+    if (was_out && !override_value(ended) && tombstone.cancelled) field::was_out.set(ended, tombstone.cancelled);
   });
   end(slot, std::move(record), tombstone.cause());
 }

@@ -164,19 +164,34 @@ class EveryReader(unittest.TestCase):
         consul.put("agent/check/pass/service:silent")
         self.assertEqual([self.node.get(one).json()["status"] for one in instances], ["UP", "UP"])
 
-    def test_a_running_instance_is_restored_with_its_weight_and_stays_out_of_service(self):
-        instance = path("mail", "m1")
-        register(self.node, "mail", "m1", incarnation=1000, address="127.1.0.1")
-        self.apis.set_weight("mail", "127.1.0.1", 7)
-        self.assertEqual(self.node.put("/eureka/apps/MAIL/m1/status?value=OUT_OF_SERVICE").status, 200)
+    def cancel_and_restore(self, instance, incarnation):
+        """Returns the incarnation with which the instance has come back."""
         self.assertEqual(self.node.delete(instance).status, 204)
         self.assertEqual(self.node.put(instance + "/restore").status, 204)
-        invited = self.node.put(instance + "/renew?incarnation=1000").json()["next_incarnation"]
-        register(self.node, "mail", "m1", incarnation=invited, address="127.1.0.1")
-        after = self.node.get(instance).json()
-        self.assertEqual((after["metadata"].get("weight"), after["status"]), ("7", "OUT_OF_SERVICE"))
-        self.node.delete(instance + "/drain")
-        self.assertEqual(self.node.get(instance).json()["status"], "UP")
+        invited = self.node.put(f"{instance}/renew?incarnation={incarnation}").json()["next_incarnation"]
+        self.assertEqual(self.node.put(instance, {"incarnation": invited, "address": "127.1.0.1"}).status, 201)
+        return invited
+
+    def test_a_running_instance_is_restored_with_its_weight_and_its_status(self):
+        for service, overrides, has_drain in (("out", ["OUT_OF_SERVICE"], False), ("both", ["OUT_OF_SERVICE"], True),
+                                              ("back", ["OUT_OF_SERVICE", "UP"], False), ("drained", [], True)):
+            with self.subTest(service):
+                instance = path(service, "a")
+                register(self.node, service, "a", incarnation=1000, address="127.1.0.1")
+                self.apis.set_weight(service, "127.1.0.1", 7)
+                for value in overrides:
+                    self.assertEqual(self.node.put(f"/eureka/apps/{service}/a/status?value={value}").status, 200)
+                if has_drain:
+                    self.assertEqual(self.node.put(instance + "/drain", {"owner": "deploy"}).status, 200)
+                incarnation = self.cancel_and_restore(instance, 1000)
+                if has_drain:
+                    self.assertEqual(self.node.get(instance).json()["status"], "OUT_OF_SERVICE")
+                    self.node.delete(instance + "/drain?owner=deploy")
+                after = self.node.get(instance).json()
+                self.assertEqual((after["metadata"].get("weight"), after["status"]), ("7", ["UP", *overrides][-1]))
+                self.node.delete(instance + "/drain")
+                self.cancel_and_restore(instance, incarnation)
+                self.assertEqual(self.node.get(instance).json()["status"], "UP")
 
     def test_a_checked_instance_is_restored_with_its_patches(self):
         self.apis.consul.register("db", Address="127.1.0.1", Port=80, Check={"TTL": "1h", "Status": "passing"})
