@@ -51,7 +51,7 @@ Format error_format(std::string_view accept) {
 }
 
 Response error_response(unsigned status, std::string_view reason, Format format) {
-  const std::string masked = masked_detail(reason, status);
+  const std::string masked = masked_detail(reason);
   reason = masked;
   reason = model::utf8_prefix(reason, reason_bytes_max);
   Response response;

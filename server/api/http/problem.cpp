@@ -30,8 +30,7 @@ std::string without_cut_password(std::string text) {
 
 }  // namespace
 
-std::string masked_detail(std::string_view detail, unsigned status) {
-  if (status == 403) return std::string(detail);  // it may name a role such as register:shop@@pay, but no password
+std::string masked_detail(std::string_view detail) {
   constexpr std::size_t none = std::string_view::npos;
   std::string out;
   for (std::size_t at = detail.find('@'); at != none; at = detail.find('@')) {
@@ -59,7 +58,8 @@ Response problem_response(const Problem& problem) {
   out.open_object();
   out.text("type", problem.type.empty() ? "about:blank" : std::string("urn:muster:problem:").append(problem.type));
   out.text("title", problem.title).count("status", problem.status);
-  out.text("detail", masked_detail(problem.detail, problem.status));
+  // A missing role such as register:shop@@pay would be taken for a user and a password.
+  out.text("detail", problem.type == "forbidden" ? problem.detail : masked_detail(problem.detail));
   if (!problem.field.empty()) out.text("field", problem.field);
   if (!problem.in.empty()) out.text("in", problem.in);
   if (!problem.limit.empty()) out.text("limit", problem.limit);

@@ -32,7 +32,7 @@ struct Problem {
 inline constexpr std::string_view basic_challenge = "Basic realm=\"muster\"";
 
 /// Hides the password in each `[SCHEME://]USER:PASSWORD@HOST` of a message, or the user if a URL has no password.
-std::string masked_detail(std::string_view detail, unsigned status);
+std::string masked_detail(std::string_view detail);
 
 /// `application/problem+json`.
 Response problem_response(const Problem& problem);

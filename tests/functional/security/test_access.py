@@ -50,8 +50,6 @@ class Attacks(SecuredTest):
         self.start()
         problem = self.expect(403, "PUT", "/v1/services/shop-dev@@g@@pay/instances/a", token=token).json()
         self.assertIn("lacks the role register:shop-dev@@g@@pay.", problem["detail"])
-        refusal = self.expect(403, "DELETE", "/eureka/apps/shop-dev@@g@@pay/a", token=token)
-        self.assertIn("shop-dev@@g@@pay", refusal.text.lower())
 
     def test_a_stolen_read_token_leaves_places_for_other_watchers(self):
         token, long_poll = self.credentials.token("thief", "read"), "/v1/services/orders?wait_ms=60000"

@@ -292,7 +292,7 @@ TEST_CASE("no problem shows a password") {
   CHECK(answer.status == 400);
   CHECK(answer.body.find("PW3") == std::string::npos);
   CHECK(answer.body.find("***@h") != std::string::npos);
-  CHECK(api::masked_detail("No id: me@h, or @class.", 400) == "No id: me@h, or @class.");
+  CHECK(api::masked_detail("No id: me@h, or @class.") == "No id: me@h, or @class.");
 }
 
 TEST_CASE("no problem shows the beginning of a long password") {
