@@ -110,13 +110,6 @@ class Coverage(unittest.TestCase):
         for name, version in pinned:
             self.assertIn(f"{name.replace('_', ' ')} {version}", page)
 
-    def test_clang_tidy_has_so_few_commits_left_to_read_that_ci_ends_in_time(self):
-        recorded = (ROOT / RECORD).read_text("ascii").split()[0]
-        # A shallow clone may lack that commit. CI fetches the whole history.
-        changed = output_of("git", "log", "--ignore-missing", "--format=", "--name-only", f"{recorded}..HEAD", "--",
-                            "*.cpp", "*.hpp").stdout.split()
-        self.assertLessEqual(len(set(changed)), 100, f"Run `tests/run linters`, and commit {RECORD}.")
-
     def test_each_part_has_a_name_of_its_own_and_each_recorded_cost_a_part(self):
         names = [part.name for part in with_needs(parts.ALL)]
         self.assertCountEqual(names, set(names))

@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Goal: the workflows for GitHub only call our scripts, and these publish under the repository's own name.
+"""Goal: the workflows for GitHub only call our scripts, and these publish under the repository's own name. The
+linters have so little left to read that CI ends in time.
 Method: the scripts run in a copy, with stand-ins for docker, gh, git and the scripts of deploy that note their
 arguments."""
 import os
@@ -92,6 +93,16 @@ class Release(unittest.TestCase):
             calls, errors = self.release(step, code=2, **variables)
             self.assertEqual(calls, [])
             self.assertIn(reason, errors)
+
+
+class Linters(unittest.TestCase):
+    def test_at_most_100_committed_files_await_clang_tidy(self):
+        record = "tests/linters/last_full_check.txt"
+        commit = (ROOT / record).read_text("ascii").split()[0]
+        # Git lists nothing if a shallow clone lacks that commit. CI has the whole history.
+        log = subprocess.run(["git", "log", "--format=", "--name-only", f"{commit}..HEAD", "--", "*.cpp", "*.hpp"],
+                             cwd=ROOT, capture_output=True, text=True, check=False)
+        self.assertLessEqual(len(set(log.stdout.split())), 100, f"Run `tests/run linters`, and commit {record}.")
 
 
 if __name__ == "__main__":
